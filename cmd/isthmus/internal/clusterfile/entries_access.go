@@ -136,7 +136,7 @@ type Grant struct {
 	Until         End    `yaml:"until" doc:"The last day, such as 2027-12-31, a time, or a duration from the grant's creation, such as 30d, or never. Without this field, a grant keeps its expiry, and a new one has none."`
 	ConsumerGroup string `yaml:"consumer_group" doc:"For the access offsets: the consumer group. A trailing * matches any suffix."`
 	Waits         bool   `yaml:"waits" doc:"An offer that waits for its group. apply leaves it alone, because an admin would put it into effect unseen."`
-	CopyOf string `yaml:"copy_of" doc:"The grant for all shares that this one follows, as isthmus grant list -o json shows it. apply ignores such an entry."`
+	CopyOf        string `yaml:"copy_of" doc:"The grant for all shares that this one follows, as isthmus grant list -o json shows it. apply ignores such an entry."`
 	Unasked       bool   `yaml:"unasked" doc:"Ignored. isthmus grant list -o json shows it."`
 }
 

@@ -1,15 +1,15 @@
 package clusterfile
 
 import (
-	"slices"
 	"cmp"
+	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -23,7 +23,7 @@ type Partner struct {
 	Guest      string         `yaml:"guest" doc:"In place of account, for a partner who runs nothing: HOST:PORT at which its clients connect to the agents that you run."`
 	Agents     string         `yaml:"agents" doc:"Who runs a new guest's agents, as for isthmus invite create --agents. Default: the AWS account of the bucket."`
 	IDPrefixes []string       `yaml:"id_prefixes" empty:"opens" doc:"How the names of a guest's consumer groups may begin, beside NAME-. Needs admin. Without it, they stay as they are."`
-	Servers []string `yaml:"servers" empty:"opens" doc:"In place of account: the hosts that run the partner's agents. apply prints the command that makes a host's code."`
+	Servers    []string       `yaml:"servers" empty:"opens" doc:"In place of account: the hosts that run the partner's agents. apply prints the command that makes a host's code."`
 	Until      *End           `yaml:"until" doc:"The last day, such as 2027-12-31, a time, a duration from when a topic is given, such as 30d, or never. Without it, a topic keeps its expiry, and a new one gets the partner's earliest, or 90 days."`
 	Topics     []PartnerTopic `yaml:"topics,required" doc:"What the partner gets."`
 
@@ -77,11 +77,11 @@ func (p *Partner) tidyGuest() (err error) {
 // PartnerTopic is a topic of a partner.
 type PartnerTopic struct {
 	Place
-	Name string `yaml:"name" doc:"The topic, as its owner calls it."`
-	Share string `yaml:"share" doc:"In place of name: all topics of this share, or those with prefix."`
-	Prefix string `yaml:"prefix" doc:"In place of name: the topics whose names begin with this. Default for share: the share named default."`
-	Access []string `yaml:"access" enum:"read write table fetch produce" empty:"opens" doc:"What the partner may do: one or more. With a mirror, table means the mirror's table. Default: read."`
-	Create bool `yaml:"create" doc:"The partner may create the topics that it may write."`
+	Name        string   `yaml:"name" doc:"The topic, as its owner calls it."`
+	Share       string   `yaml:"share" doc:"In place of name: all topics of this share, or those with prefix."`
+	Prefix      string   `yaml:"prefix" doc:"In place of name: the topics whose names begin with this. Default for share: the share named default."`
+	Access      []string `yaml:"access" enum:"read write table fetch produce" empty:"opens" doc:"What the partner may do: one or more. With a mirror, table means the mirror's table. Default: read."`
+	Create      bool     `yaml:"create" doc:"The partner may create the topics that it may write."`
 	Until       *End     `yaml:"until" doc:"The expiry for this topic. Default: the partner's."`
 	Where       []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
 	Keep        []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped."`

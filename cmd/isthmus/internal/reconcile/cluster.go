@@ -31,7 +31,7 @@ type Cluster struct {
 	offers      map[string]*grant
 	belongings  map[string]string // by group: something that no file can name, and that would go with the group
 	terraforms  map[id]bool       // see ownedBy
-	granted map[id]bool // the roles that grants need; see isDerived
+	granted     map[id]bool       // the roles that grants need; see isDerived
 	registry    registry
 	mirrors     knownMirrors
 	topics      map[string]topic.Topic

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -24,7 +24,7 @@ import (
 type partnerTopic struct {
 	clusterfile.Place
 	Until       clusterfile.End     `yaml:"until"`
-	Create bool `yaml:"create"`
+	Create      bool                `yaml:"create"`
 	Mirror      bool                `yaml:"mirror"`
 	MirrorGroup string              `yaml:"mirror_group"`
 	Filter      *clusterfile.Filter `yaml:"filter"` // without the secret's fingerprint
@@ -35,8 +35,8 @@ type partnerTopic struct {
 	// Of an entry.
 	account  client.Account
 	guest    *client.InvitedGuest
-	servers []string
-	copy *partnerTopic // the entry of the mirror whose table this is
+	servers  []string
+	copy     *partnerTopic // the entry of the mirror whose table this is
 	start    string
 	keepsEnd bool // it has no until
 	owned    bool // the files may prune it

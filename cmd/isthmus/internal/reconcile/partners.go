@@ -44,7 +44,7 @@ type knownPartners struct {
 	accounts  map[string]client.Account       // that the files name
 	guests    map[string]*client.InvitedGuest // that the files name
 	ends      map[string]time.Time            // see defaultEnd
-	servers map[string][]string // that the files name
+	servers   map[string][]string             // that the files name
 	bound     map[string]bool                 // the groups that have a binding, as far as the caller sees
 	regranted map[string]bool                 // the groups whose grants plain entries change
 }

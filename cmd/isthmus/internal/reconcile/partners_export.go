@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
@@ -17,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -24,10 +24,10 @@ import (
 type partnersExport struct {
 	*Cluster
 	view    planner.View
-	plain   world       // the objects of the export
-	inShare map[id][]id // by share: its topics, grants and roles
+	plain   world               // the objects of the export
+	inShare map[id][]id         // by share: its topics, grants and roles
 	servers map[string][]string // by group
-	bound map[string]bool // the groups that have a binding in the export
+	bound   map[string]bool     // the groups that have a binding in the export
 }
 
 // ExportPartners gives each partner an entry in place of its parts, if that entry expands to exactly those. LeftOut names the others.

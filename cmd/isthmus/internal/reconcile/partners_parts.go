@@ -1,8 +1,8 @@
 package reconcile
 
 import (
-	"maps"
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -16,7 +16,7 @@ import (
 type partsIndex struct {
 	forTopic map[[3]string][]id // the grants, by group, access and topic
 	ofShare  map[string][]id    // its roles, and the grants to maintain it
-	joined map[string][]id // by group: the bindings that isthmus join has made
+	joined   map[string][]id    // by group: the bindings that isthmus join has made
 }
 
 func (c *Cluster) indexParts(w client.AccessConfig) partsIndex {

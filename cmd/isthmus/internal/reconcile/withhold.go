@@ -30,8 +30,11 @@ func (p *Plan) withholds(x, old object) bool {
 	why := ""
 	switch x := x.(type) {
 	case *grant:
-		if !x.Waits && !x.hasEnded() {
-			why = cmp.Or(p.revoked[x.Group], p.whyRemoved(x, old))
+		if x.Waits || x.hasEnded() {
+			break
+		}
+		if why = p.revoked[x.Group]; why == "" { // whyRemoved would take the label that an undo needs
+			why = p.whyRemoved(x, old)
 		}
 	case *topicObject:
 		if why = p.whyRemoved(x, old); why != "" {

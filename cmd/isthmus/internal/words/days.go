@@ -9,7 +9,7 @@ import (
 // The forms in which days and times are printed. Flags, files and forms accept them all.
 var (
 	DayLayouts  = []string{"2006-1-2", "2 Jan 2006", "2 January 2006"}
-	TimeLayouts = []string{time.RFC3339, "2 Jan 2006 15:04 UTC", "2 January 2006 at 15:04 UTC"}
+	TimeLayouts = []string{time.RFC3339, "2 Jan 2006 15:04 UTC", "2 January 2006 15:04 UTC", "2 January 2006 at 15:04 UTC"}
 )
 
 // Last returns the last moment of a period. An end that was typed as a date is the midnight after that day, so it is printed through this.

@@ -61,7 +61,7 @@ func checksTopics(t *testing.T, admin, owner, member sharingPerson) {
 	admin.fails(1, "grant create --group etl --access read --topic ta*", "give --prefix without the *")
 	admin.fails(2, "grant create --group etl --access reed", `did you mean "read"`)
 	admin.says("audit --contains allowed_etl", "searches the stored fields")
-	admin.answers("n", 1, "grant create asked --group etl --access read --topic=", "opens all topics of share default")
+	admin.fails(2, "grant create asked --group etl --access read --topic=", "--topic is empty")
 	admin.answers("", 1, "grant create asked --group adz --access read --topic taps", "did you mean ads?")
 	admin.answers("y", 0, "grant create asked --group etl --access read --topic cartz", "did you mean carts?")
 	admin.says("grant delete dots asked")

@@ -95,7 +95,7 @@ func TestThePersonGetsTheDialogue(t *testing.T) {
 	d.onTerminal("\n", invite, 1, "[y/N]", "!salaries", "!!", "nothing was changed")
 	d.onTerminal("no\n", invite+" --access write", 1, "[y/N]")
 	d.onTerminal("no\n", "isthmus invite create analytics --account analytics --share default --prefix ord", 1, "[y/N]")
-	d.onTerminal("no\n", `isthmus invite create analytics --account analytics --share default --topic "$UNSET"`, 1, "an empty --topic or --prefix opens all topics")
+	d.onTerminal("no\n", `isthmus invite create analytics --account analytics --share default --topic "$UNSET"`, 2, "--topic is empty")
 	d.onTerminal("", "echo mirror | "+invite, 1, "[y/N]", "no answer came")
 	for _, script := range []string{"echo yes | isthmus invite create ads", "isthmus invite create --yes ads"} {
 		d.onTerminal("", script+" --account ads --topic orders > ads.txt", 0, "!salaries", "Send it the", "!isthmusinvite")

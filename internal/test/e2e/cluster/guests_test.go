@@ -111,7 +111,7 @@ func (g *hostedGuest) refusesAnotherOwner() {
 	g.admin.runs("topic create clicks --share ads")
 	g.admin.runs("binding create ads-owner --own ads --arn " + g.aws.UserARN(prodAccount, "ads"))
 	other.runs("context create main " + g.route + " --login aws-sigv4 --login-region us-east-1")
-	before := g.admin.runs("export")
+	before := g.admin.runs("export --partners=false")
 	for _, line := range []string{
 		"user password acme", "user create acme2 --group acme", "user delete acme --yes", "group alter acme --connections 1", "revoke acme --yes",
 		"invite create acme --topic clicks --yes", "invite create acme --topic clicks --yes --guest " + g.address,
@@ -123,7 +123,7 @@ func (g *hostedGuest) refusesAnotherOwner() {
 			g.t.Errorf("exit code %d, want a refusal", code)
 		}
 	}
-	if after := g.admin.runs("export"); after != before {
+	if after := g.admin.runs("export --partners=false"); after != before {
 		g.t.Errorf("another owner has changed the cluster from\n%s\nto\n%s", before, after)
 	}
 	g.gets("before")

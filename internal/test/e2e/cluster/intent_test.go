@@ -91,7 +91,7 @@ func (w *intentWorld) judge(x wish, ask func(wish) (granted bool)) (granted bool
 }
 
 func (w *intentWorld) changesNothing(what string, do func()) {
-	export := func() []string { return strings.Split(w.asks("export"), "\n") }
+	export := func() []string { return strings.Split(w.asks("export --partners=false"), "\n") }
 	before := export()
 	do()
 	if after := export(); !slices.Equal(before, after) {

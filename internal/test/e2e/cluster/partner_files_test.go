@@ -55,7 +55,7 @@ func TestAMirrorFromAnExportGetsNoHistory(t *testing.T) {
 	shop, _ := startShop(t)
 	shop.runs("mirror create whole --from orders --share copies --yes")
 	shop.runs("mirror create late --from orders --share copies --start end --yes")
-	exported := shop.runs("export")
+	exported := shop.runs("export --partners=false")
 	if strings.Count(exported, "start: end") != 1 {
 		t.Fatalf("want one start in\n%s", exported)
 	}

@@ -35,8 +35,8 @@ func (d *desk) gets(line, text string) {
 // refuses checks that a command fails with some words, and changes nothing.
 func (d *desk) refuses(line string, words ...string) {
 	d.t.Helper()
-	before := d.runs("export")
-	if d.types("", line, 1, words...); d.runs("export") != before {
+	before := d.runs("export --partners=false")
+	if d.types("", line, 1, words...); d.runs("export --partners=false") != before {
 		d.t.Errorf("isthmus %s has changed the cluster", line)
 	}
 }
@@ -45,9 +45,9 @@ func TestAFilteredInvitationIsShortAndAsksOnce(t *testing.T) {
 	t.Parallel()
 	shop, _ := startShop(t)
 	const invite = "invite create acme --account acme --topic orders --where tenant=acme --keep id,"
-	before := shop.runs("export")
+	before := shop.runs("export --partners=false")
 	shop.onTerminal("n\n", "isthmus "+invite+"totl", 1, "Did you mean total?", "Invite acme anyway? [y/N]", "nothing was changed")
-	if shop.runs("export") != before {
+	if shop.runs("export --partners=false") != before {
 		t.Error("a no has changed the cluster")
 	}
 	p := shop.begin(nil, "y\n", strings.Fields(invite+"total")...)
@@ -196,11 +196,11 @@ func TestAnEndChangesNothingElse(t *testing.T) {
 	acme.joins(shop.runs("invite create acme --yes --topic orders", "only after it has joined with the new invitation"))
 	acme.gets("consume orders", "ada@")
 	shop.runs("invite create acme --account acme --yes --topic orders --keep id")
-	shop.runs("invite create acme --topic orders --until 2030-01-01T00:00:00Z --yes")
+	shop.runs("invite create acme --topic orders --until 2030-01-01 --yes")
 	if said := shop.runs("grant list --group acme"); strings.Count(said, "2030-01-01") != 2 {
 		t.Errorf("both ways to orders must end then:\n%s", said)
 	}
-	shop.types("", "invite create acme --account acme --share= --until 300d --yes", 2, "--share is missing")
+	shop.types("", "invite create acme --account acme --share= --until 300d --yes", 2, "--share is empty")
 
 	shop.runs("invite create acme --topic orders --keep id --until 2s --yes")
 	shop.gets("grant list --group acme", "expired")

@@ -106,7 +106,7 @@ func TestPruneRemovesOnlyWhatTheFilesCreated(t *testing.T) {
 		return errors.Join(approve(ctx, o, "trial"), o.Client.RemoveGrant(ctx, "ended"), o.Client.RemoveGrant(ctx, "replaced"), o.Client.PutGrant(ctx, reads("replaced")))
 	})
 	c.says("apply --prune -f "+c.file("b/x.yaml", "grants:\n"+grant("theirs")), "!delete")
-	c.exits(3, "diff -f "+file, "somebody has deleted this grant", "!alter grant trial")
+	c.says("diff -f "+file, "grant ended: somebody has removed it", "!alter grant trial")
 
 	c.file("a/x.yaml", "{}")
 	c.says("apply -f "+file, "nothing to change", "grant mine: --prune deletes it")
@@ -269,12 +269,12 @@ user_issuers: [{name: sso, groups: lab, url: 'https://127.0.0.1:1', claims: {sub
 		{"note: x", "roles: produce", "loses: run fetch agents"},
 		{"{group: lab, role: read}", "", "group lab loses: use the bucket of default for fetch"},
 		{"listed: false", "listed: true", "every group gains: find topic orders"},
-		{"shared_names: false", "shared_names: true", "(shared_names: true) gains: log in"},
+		{"shared_names: false", "shared_names: true", "shared_names: true) gains: log in"},
 	} {
 		c.exits(3, "diff --prune -f "+c.file("a.yaml", strings.Replace(all, edit[0], edit[1], 1)), edit[2:]...)
 	}
 	c.byHand(func(ctx context.Context, o *cli.Operator) error { return o.Client.RemoveBinding(ctx, "lab") })
-	c.exits(3, "diff -f "+c.file("a.yaml", all), "somebody has deleted this binding")
+	c.says("diff -f "+c.file("a.yaml", all), "binding lab: somebody has removed it")
 }
 
 func TestAnUnsetVariableOpensNothing(t *testing.T) {

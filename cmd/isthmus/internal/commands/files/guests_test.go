@@ -97,7 +97,7 @@ func TestAnExportGivesAGuestAgain(t *testing.T) {
 	}
 
 	c.says("apply -f " + c.file("all.yaml", "grants: [{name: all, group: acme, access: read, share: default, topic: news., prefix: true}]"))
-	export = c.says("export", `Left out: grant "all", because acme is a guest`, "!name: all")
+	export = c.says("export", "{share: default, prefix: news., until: never}", "!name: all")
 	c.says("apply -f "+c.file("export.yaml", export), "nothing to change")
 }
 

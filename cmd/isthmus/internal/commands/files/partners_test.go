@@ -427,8 +427,8 @@ func TestPlainEntriesAndPartners(t *testing.T) {
 	}
 
 	for change, why := range map[[2]string]string{
-		{"  - name: for-lab\n", "  - name: for-lab\n    bucket: mem://other\n"}: "another bucket",
-		{"from: orders\n", "from: orders\n      freshness: 9s\n"}: "freshness of its own",
+		{"  - name: for-lab\n", "  - name: for-lab\n    bucket: mem://other\n"}:                    "another bucket",
+		{"from: orders\n", "from: orders\n      freshness: 9s\n"}:                                  "freshness of its own",
 		{"grants:\n", "grants:\n  - {name: x, group: other, access: read, share: for-lab}\n"}:      "also has the grant x",
 		{"grants:\n", "tables: [{topic: orders-for-lab, format: json}]\ngrants:\n"}:                "also has the table",
 		{"grants:\n", "grants:\n  - {name: x, group: lab, access: read, topic: orders-for-lab}\n"}: "several grants",

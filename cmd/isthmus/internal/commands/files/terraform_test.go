@@ -177,9 +177,9 @@ func TestApplyKeepsWhatTerraformDoesNotKnow(t *testing.T) {
 		})
 		return err
 	})
-	before := c.says("export", "bytes_out", "zones", "until", "role/lab")
+	before := c.says("export --partners=false", "bytes_out", "zones", "until", "role/lab")
 	c.says("apply --prune -f "+file, "nothing to change")
-	if after := c.says("export"); after != before {
+	if after := c.says("export --partners=false"); after != before {
 		t.Errorf("the export was\n%s\nand is\n%s", before, after)
 	}
 	reset := strings.NewReplacer("name: bi,", "name: bi, quota: {}, zones: [],", "access: fetch", "access: fetch, until: never").Replace(terraformsEntries)

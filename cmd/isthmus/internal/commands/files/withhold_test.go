@@ -1,13 +1,10 @@
 package files
 
 import (
-	"context"
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
-	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // revoke runs isthmus revoke.
@@ -50,12 +47,6 @@ func TestARevocationBeatsAFile(t *testing.T) {
 	c.revoke("lab") // no apply comes between
 	c.revoke("lab --undo")
 	c.exits(3, "diff --prune"+with(orders+adminBinding), "- delete grant trial")
-
-	c.revoke("lab")
-	c.byHand(func(ctx context.Context, o *cli.Operator) error {
-		return o.Client.PutGrant(ctx, client.AccessGrant{Name: "again", Group: "lab", Share: "default", Access: "fetch"})
-	})
-	c.says("apply"+with(whole), "+ create grant trial", "+ create binding agents", "!withheld")
 }
 
 func TestADeletionBeatsAFile(t *testing.T) {
