@@ -256,6 +256,10 @@ func playedConsole(d *desk) (p *process, submit func(form string, values url.Val
 	checkPlayedInviteForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/invite")
 	return p, func(form string, values url.Values, texts ...string) string {
 		page := postedForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/"+form, values)
+		if plan := regexp.MustCompile(`value="(plan:[^"]+)"`).FindStringSubmatch(page); plan != nil && form == "invite" {
+			values.Set("sure", plan[1])
+			page = postedForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/"+form, values)
+		}
 		if slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(page, text) }) || strings.Contains(page, "aws iam") {
 			d.t.Fatalf("want %q, but the console answers:\n%s", texts, page)
 		}

@@ -162,6 +162,9 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 			b.inspect("form " + f.name)
 		}
 		b.click("form.change", b.text("form.change .buttons button"))
+		if f.name == "invite" {
+			b.click("#plan", "Confirm")
+		}
 		if !strings.HasPrefix(b.text("h1"), "Done") {
 			t.Fatalf("%s: %s", f.command, b.text("main"))
 		}

@@ -107,22 +107,19 @@ func TestAPartnerIsInvitedByAFile(t *testing.T) {
 	c.exits(1, "apply"+c.with(strings.Replace(acme("2d", copied), "4444-", "5555-", 1)), "belongs to AWS 444444444444", "nothing was changed")
 }
 
-func TestANewPartnerGetsALineForEachRole(t *testing.T) {
+func TestANewPartnerGetsOneLineForAllRoles(t *testing.T) {
 	t.Parallel()
 	both := acme("30d", filtered, "{name: refunds, access: write}")
 	c := startShop(t)
-	c.settles(c.with(both), "The invitation code for acme:", "To write to topics, acme joins with this invitation code too:")
+	c.settles(c.with(both), "The invitation code for acme:", "!code too")
 
 	c = startShop(t)
 	c.says("apply" + c.with("groups: [{name: acme, account: {cloud: aws, id: '444444444444'}}]\n")) // as in an export
 	var plan struct {
-		Partners []struct {
-			Line      string
-			MoreLines []string `json:"more_lines"`
-		}
+		Partners []struct{ Line string }
 	}
 	c.must(json.Unmarshal([]byte(c.says("apply -o json"+c.with(both))), &plan))
-	if len(plan.Partners) != 1 || plan.Partners[0].Line == "" || len(plan.Partners[0].MoreLines) != 1 {
+	if len(plan.Partners) != 1 || plan.Partners[0].Line == "" {
 		t.Errorf("the partners in JSON are %+v", plan.Partners)
 	}
 	c.says("apply"+c.with(both), "nothing to change", "!no longer works")
