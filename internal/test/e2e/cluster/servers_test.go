@@ -55,10 +55,11 @@ func (s *plainServers) serve(line, ready string) *process {
 // followGettingStarted types the commands of the page, each once. It changes only their hosts, ports and bucket.
 func followGettingStarted(t *testing.T) *plainServers {
 	s := &plainServers{desk: newDesk(t), controlAt: freeport.Of(t), kafkaAt: onLocalhost(freeport.Of(t))}
-	if err := os.Symlink(programPath(), filepath.Join(s.dir, "isthmus")); err != nil {
+	bin := t.TempDir()
+	if err := os.Symlink(programPath(), filepath.Join(bin, "isthmus")); err != nil {
 		t.Fatal(err)
 	}
-	s.env = append(s.env, "PATH="+s.dir+":"+os.Getenv("PATH"))
+	s.env = append(s.env, "PATH="+bin+":"+os.Getenv("PATH"))
 	_, port, _ := net.SplitHostPort(s.controlAt)
 	here := strings.NewReplacer("s3://acme", "file://"+s.dir+"/bucket", ":7400", ":"+port, "control.example", "localhost",
 		"kafka1.example:9092", s.kafkaAt, "kafka1.example", s.kafkaAt, "kafka2.example", "localhost",

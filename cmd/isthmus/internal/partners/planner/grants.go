@@ -184,6 +184,11 @@ func (p *Plan) forget(g client.AccessGrant) {
 func (p *Plan) changeGrant(phase int, text, name string, change *controlpb.WallChange, done func()) {
 	p.changed = append(p.changed, name)
 	p.add(phase, setup.Step{Text: text, Commands: setup.ChangesAccess(change), Run: func() error {
+		if IsOwn(p.was.Grants, p.wish.Group) || IsOwn(p.next.Grants, p.wish.Group) { // earlier steps may have changed its copies
+			if err := p.checkSeen(); err != nil {
+				return err
+			}
+		}
 		err := p.within(func(ctx context.Context) error {
 			return p.O.Client.ChangeIfUnchanged(ctx, "change grant "+name, change, p.expected())
 		})

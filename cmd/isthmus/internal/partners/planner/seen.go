@@ -47,7 +47,15 @@ func (p *Plan) currentConfig() (w client.AccessConfig, err error) {
 	if err := p.within(func(ctx context.Context) error { w, err = p.O.Client.AccessConfig(ctx); return err }); err != nil {
 		return w, err
 	}
-	now, want := seenIn(w, p.wish.Group, seenGrants(w, p.was.Rights, p.wish.Group)), p.expected()
+	present := seenGrants(w, p.was.Rights, p.wish.Group)
+	// The control plane makes the copies of a grant for all shares, so a plan takes them as they are.
+	maps.DeleteFunc(p.seen, func(_ string, g client.AccessGrant) bool { return g.CopyOf != "" })
+	for name, g := range present {
+		if g.CopyOf != "" {
+			p.seen[name] = g
+		}
+	}
+	now, want := seenIn(w, p.wish.Group, present), p.expected()
 	if !bytes.Equal(now.Digest(), want.Digest()) || now.Revoked.After(want.Revoked) {
 		return w, fmt.Errorf("somebody has changed or revoked the access of group %s in the meantime", p.wish.Group)
 	}
