@@ -244,6 +244,9 @@ func (c *Config) Explain(err error) error {
 		return fmt.Errorf("the broker at %s has no logins with a password: leave out --sasl-user and --sasl-password-file, or name another listener with --brokers", at)
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return fmt.Errorf("the broker at %s refuses the login: are the user %s and the password in %s right? (%w)", at, c.User, c.PasswordFile, err)
+	case errors.Is(err, io.EOF) && c.User != "" && !c.usesTLS():
+		return fmt.Errorf("the broker at %s closes the connection: if it needs TLS, add --tls, or --tls-ca FILE for an authority of your own. "+
+			"Otherwise, are the user %s, the password and --sasl-mechanism right?", at, c.User)
 	case errors.Is(err, io.EOF) && c.User != "":
 		return fmt.Errorf("the broker at %s closes the connection: are the user %s, the password and --sasl-mechanism right?", at, c.User)
 	case errors.As(err, &noTLS), c.usesTLS() && errors.As(err, &firstEOF):
