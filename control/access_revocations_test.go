@@ -167,7 +167,7 @@ func TestAnOwnersGrantChangesNoRevocation(t *testing.T) {
 	w := newInviting(t)
 	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
 	w.revoke("prod")
-	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
+	w.apply("was revoked", ownersChange(putOf(&controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})))
 	if w.revoke("prod"); w.revocations(access.Rights{Admin: true}) != "prod 1 1;" {
 		t.Errorf("an undo would give back %q", w.revocations(access.Rights{Admin: true}))
 	}

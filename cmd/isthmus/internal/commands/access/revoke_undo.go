@@ -56,7 +56,7 @@ func (c *revokeCommand) giveBackTerraforms(ctx context.Context, o *cli.Operator,
 	for _, access := range c.accesses {
 		err := o.Client.RestoreGroup(ctx, group, access)
 		if err != nil && revocation.UnlessNotFound(err) == nil {
-			return fmt.Errorf("the cluster knows nothing that this revocation has taken from group %s: create the grants and bindings again", group)
+			return fmt.Errorf("the cluster knows nothing that a revocation has taken from group %s: create the grants and bindings again", group)
 		} else if err != nil {
 			return err
 		}
