@@ -59,9 +59,9 @@ func changeOf(group, change, format string, args ...any) Change {
 
 func (c comparison) time(at time.Time) string {
 	if c.brief {
-		return words.ShortDay(at)
+		return words.LastDay(at)
 	}
-	return at.Format(time.RFC3339)
+	return words.End(at)
 }
 
 func (c comparison) until(end time.Time) string {

@@ -259,7 +259,7 @@ func TestAPartnerGetsSharesPrefixesAndSeveralAccesses(t *testing.T) {
 	empty.settles("-f "+empty.file("all.yaml", exported), "isthmus join ")
 	empty.says("export", both, inbox, whole)
 	c.settles("--prune"+c.with(acme("2099-01-01", both, whole), servers, shares), "- delete partner topic acme/default:acme-*")
-	c.says("export", both, whole, "!prefix")
+	c.says("export", both, whole, "!prefix: ")
 }
 
 // Planning for new partners leaves the others out. It must still find all that they gain.

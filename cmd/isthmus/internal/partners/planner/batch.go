@@ -42,7 +42,10 @@ func NewBatch(v View, wishes []Wish) *Batch {
 		b.isPartner[t.Group] = true
 	}
 	for _, w := range wishes {
-		b.isPartner[w.Group] = true
+		b.isPartner[w.Group] = w.Guest == nil
+	}
+	for _, g := range v.Guests { // a guest's plan must know which addresses the others use
+		b.isPartner[g.Group] = false
 	}
 	b.findOwnShares(wishes)
 	b.split(v.Reach.Facts)
