@@ -143,15 +143,17 @@ func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 	}
 }
 
-func TestI6AnOfferRevivesNoLine(t *testing.T) {
+func TestI6AnOfferRevivesNoRevokedLine(t *testing.T) {
 	w := newInviting(t)
 	c, g := invitationOf("line", "lab", "orders", awsAccount(3)), grantToWrite("a", false)
 	g.Group, c.GetInvite().Request.Grant = "lab", g
 	w.do("", c)
 	w.do("", acceptanceOf("line", awsUser(3, "first")))
-	w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{
-		Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: "w", Action: access.ReviewEnd}},
-	}}}))
+	for _, change := range []*controlpb.WallChange{
+		{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "lab"}}, {Change: &controlpb.WallChange_ForgetRevocation{ForgetRevocation: "lab"}},
+	} {
+		w.apply("", &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: change}}})
+	}
 	w.offer(true, g)
 	w.do("ask for a new one", acceptanceOf("line", awsUser(3, "second")))
 }
@@ -235,15 +237,32 @@ func TestTheAuditNamesGrantsThatGoWithTheirGroup(t *testing.T) {
 	}
 }
 
-func TestAnOfferForOtherTopicsEndsTheLine(t *testing.T) {
+func TestJoiningAcceptsTheTermsThatWereShown(t *testing.T) {
 	w := newInviting(t)
 	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{controlpb.RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
 	c := invitationOf("line", "prod", "orders", awsAccount(2))
 	c.GetInvite().Request.Grant = grantToWrite("a", false)
 	w.do("", c)
 	w.offer(true, grantToWrite("b", false))
-	w.offer(true, grantToWrite("a", false))
-	w.do("expired", acceptanceOf("line", awsUser(2, "agent")))
+	foreign := ownersChange(putOf(&controlpb.Grant{Name: "other", Group: "prod", Share: "payroll", Access: controlpb.RoleProduce}))
+	foreign.GetChangeWalls().Own = []string{"payroll"}
+	w.s.Apply(foreign)
+	shown := func() *controlpb.InvitationsCommand {
+		read, _ := w.s.ReadInvitation(hashOfSecret("line"))
+		if len(read.GetTerms()) != 1 {
+			t.Fatalf("join shows %v", read.GetTerms())
+		}
+		accept := acceptanceOf("line", awsUser(2, "agent"))
+		accept.GetAccept().Terms = controlpb.DigestOfGrants(read.GetTerms())
+		return accept
+	}
+	stale := shown()
+	w.offer(true, grantToWrite("", false))
+	w.do("have just changed", stale)
+	w.do("", shown())
+	if w.writes("[a ab b]"); !awaitsConsent(w.s, "other") {
+		t.Error("an owner's invitation has accepted another owner's offer")
+	}
 }
 
 func TestJoiningWidensAGrantAsFarAsTheInvitation(t *testing.T) {

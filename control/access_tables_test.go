@@ -111,7 +111,7 @@ func TestI6AnInvitationToTablesBindsNoAgents(t *testing.T) {
 	w.do("", tableInvitationOf("b", "lake", "payroll", awsAccount(3)))
 	w.do("adds nobody", acceptanceOf("b", awsUser(3, "second")))
 	w.do("", acceptanceOf("b", awsUser(3, "first")))
-	w.do("adds nobody", acceptanceOf("a", awsUser(3, "second")))
+	w.do("deleted or replaced", acceptanceOf("a", awsUser(3, "second")))
 	w.do("ask for a new invitation", acceptanceOf("agents", awsUser(3, "second")))
 }
 

@@ -74,6 +74,9 @@ func (s *Reader) leadingGrant(i *invitation) (g *controlpb.Grant, waits bool) {
 		return nil, false
 	}
 	g = proto.CloneOf(terms[0])
+	if own := s.grantOf(i); own != nil && g.GetName() == i.name() { // version 0.6 shows this, and accepts no more
+		g = proto.CloneOf(own.pb)
+	}
 	g.Name = i.name()
 	if !i.isForGroup() {
 		stored, _ := s.config.grants.Get(i.name())

@@ -21,7 +21,7 @@ type Offer struct {
 	AzureAudience string   // for which an identity in Azure must get its token
 	STSRegions    []string // for which proofs by aws-sigv4 may be signed
 	Issued        bool     // as in BucketRoleFacts
-	// Terms are the grants and offers that joining accepts. The first is that of Invitation.
+	// Terms are the grants and offers that joining accepts. There is at least one.
 	Terms []AccessGrant
 
 	digest []byte // of Terms; nil: the control plane has sent none

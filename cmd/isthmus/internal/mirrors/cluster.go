@@ -146,6 +146,12 @@ func (c *Cluster) After(p *Plan) *Cluster {
 	f := p.change(c.Reach.Facts)
 	if p.newShare {
 		f = f.WithShares(p.share)
+		for _, g := range c.Grants {
+			if g.Share == controlpb.AllShares && !reach.Ended(g, f.Now) { // the control plane copies it
+				g.Name, g.Share, g.CopyOf = g.Name+"@"+p.share.Name, p.share.Name, g.Name
+				f = f.WithGrants(g)
+			}
+		}
 	}
 	for _, r := range p.roles {
 		f = f.WithRole(r.Share, client.ShareRole{Group: r.Group, Role: r.Access})

@@ -64,7 +64,7 @@ func topicsOf(g client.AccessGrant) string {
 func mayDo(g client.AccessGrant) string { return words.ShortVerb(g.Access) + " " + topicsOf(g) }
 
 func (j *joining) sayOffer() {
-	g := j.offer.Invitation.Grant
+	g := j.offer.Terms[0]
 	if len(j.offer.Terms) == 1 {
 		j.say("%s invites you to %s %s.\n", j.inviter(), mayDo(g), partners.Until(g.Until))
 	} else {
