@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -68,7 +69,7 @@ func nameGrants(w client.AccessConfig, all []client.AccessGrant, args []string) 
 	for i := range all {
 		g, hint := &all[i], ""
 		if len(args) == 0 {
-			g.Name = g.Group + "-" + g.Access + "-" + g.Share
+			g.Name = invite.Name(*g)
 			g.Name, hint = defaultGrantName(have, *g), ", or give this one a name: isthmus grant create NAME --group GROUP"
 		}
 		if err := grantObject.absent(w, g.Name); err != nil && !grants.HasEnded(have[g.Name]) {
