@@ -111,6 +111,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		r.setStatus(s.access.ApplyAccessFile(op.AccessFile))
 	case *controlpb.Command_Encrypt:
 		s.access.EncryptIfDue(op.Encrypt.GetShare())
+	case *controlpb.Command_Enforce:
+		s.access.Enforce(s.rolesOfGroups())
 	default:
 		r.Code = kafka.InvalidRequest
 	}

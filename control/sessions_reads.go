@@ -84,3 +84,13 @@ func (s *State) Seeds(group string) []string {
 	}
 	return seeds
 }
+
+// rolesOfGroups returns the roles of each group's agents, as far as their sessions are remembered.
+func (s *State) rolesOfGroups() map[string][]string {
+	roles := map[string][]string{}
+	for _, x := range base.Each(&s.sessions.byID, 0) {
+		group := s.names.ByID[x.group]
+		roles[group] = base.Sorted(append(roles[group], x.roles...))
+	}
+	return roles
+}

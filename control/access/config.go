@@ -4,7 +4,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // accessConfig holds shares, agent groups, grants and bindings, and the secrets of the groups.
@@ -43,32 +42,6 @@ func (ac *accessConfig) quota(group string) *controlpb.Quota {
 // is an admin, and agents choose their own group and roles.
 func (s *Reader) Open() bool { return s.config.open() }
 
-// enforcement says from when on groups need a grant for the default share. For other shares they always need a grant.
-type enforcement uint8
-
-const (
-	withBindings   enforcement = iota // grants are needed once a binding exists; for clusters created before version 7 of the log's rules
-	withFirstGrant                    // grants are needed once a grant or a binding exists
-	enforced                          // grants are always needed, even if all of them are removed
-)
-
-// Unenforced reports whether every group may use the default share without a grant, and whether the first grant will end that.
-func (s *Reader) Unenforced() (unenforced, untilFirstGrant bool) {
-	unenforced = s.config.unenforced()
-	return unenforced, unenforced && s.config.enforcement == withFirstGrant
-}
-
-// GrantsIgnored reports whether the cluster has grants while every group may still use the default share without a grant.
-func (s *Reader) GrantsIgnored() bool {
-	return s.config.needsNoGrant(topic.DefaultShare) && s.config.grants.Len() > 0
-}
-
-func (ac *accessConfig) needsNoGrant(share string) bool {
-	return ac.unenforced() && share == topic.DefaultShare
-}
-
-func (ac *accessConfig) unenforced() bool { return ac.open() && ac.enforcement != enforced }
-
 // AccessVersion rises when a grant expires and with every change of shares, groups,
 // grants, bindings and keys. Servers of streams call Allow again when it has risen.
 func (s *Reader) AccessVersion() uint64 { return s.config.version }
@@ -85,7 +58,7 @@ func (s *Reader) DescribeAccessConfig() *controlpb.WallsResponse {
 		Open: s.config.open(), Shares: make([]*controlpb.Share, 0, s.config.shares.Len()), Groups: make([]*controlpb.AgentGroup, 0, s.config.groups.Len()),
 		Grants: make([]*controlpb.Grant, 0, s.config.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.config.bindings.Len()),
 	}
-	out.Unenforced, out.EnforcesFirstGrant = s.Unenforced()
+	out.Unenforced = s.config.unenforced()
 	s.config.shares.Scan(func(_ string, sh Share) bool { out.Shares = append(out.Shares, sh.PB); return true })
 	s.config.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool { out.Groups = append(out.Groups, g); return true })
 	s.config.grants.Scan(func(_ string, g *grant) bool { listGrant(out, g); return true })

@@ -60,7 +60,7 @@ func (s *Reader) Access(q *controlpb.AccessRequest, visited func(entries int)) *
 			a := s.config.groupAccess(name, c.role, groups.of(name), t.Share, s.clock.Now())
 			visited(1 + len(groups[name].grants))
 			for _, id := range a.GetIdentities() {
-				s.askAllow(a, id, Call{Kind: c.kind, Share: t.Share, Topic: t.Name}, q.GetAsEnforced())
+				s.askAllow(a, id, Call{Kind: c.kind, Share: t.Share, Topic: t.Name})
 				id.LastUsed = used[use{name, id.GetBinding(), c.role}]
 				visited(2)
 			}
@@ -162,12 +162,7 @@ func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share str
 }
 
 // askAllow runs the access check for a call by the agents of one binding, and adds the result to the reports on the group and the binding.
-func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
-	if asEnforced && s.config.enforcement != enforced {
-		then := *s // a shallow copy of the state is enough, because the access check changes nothing
-		then.config.enforcement = enforced
-		s = &then
-	}
+func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call) {
 	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: usingGrants(a.GetRole()), Open: id.GetBinding() == "" && s.config.open()}
 	if what.Kind == CallJobs { // a worker's tasks concern the objects of a share, not a topic
 		what.Topic = ""

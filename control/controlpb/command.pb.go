@@ -138,6 +138,7 @@ type Command struct {
 	//	*Command_Mirrors
 	//	*Command_AccessFile
 	//	*Command_Encrypt
+	//	*Command_Enforce
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -635,6 +636,15 @@ func (x *Command) GetEncrypt() *EncryptCommand {
 	return nil
 }
 
+func (x *Command) GetEnforce() *EnforceCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Enforce); ok {
+			return x.Enforce
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -835,6 +845,10 @@ type Command_Encrypt struct {
 	Encrypt *EncryptCommand `protobuf:"bytes,50,opt,name=encrypt,proto3,oneof"`
 }
 
+type Command_Enforce struct {
+	Enforce *EnforceCommand `protobuf:"bytes,51,opt,name=enforce,proto3,oneof"`
+}
+
 func (*Command_Commit) isCommand_Op() {}
 
 func (*Command_Login) isCommand_Op() {}
@@ -932,6 +946,8 @@ func (*Command_Mirrors) isCommand_Op() {}
 func (*Command_AccessFile) isCommand_Op() {}
 
 func (*Command_Encrypt) isCommand_Op() {}
+
+func (*Command_Enforce) isCommand_Op() {}
 
 // Author is a verified caller, for the audit.
 type Author struct {
@@ -3866,6 +3882,43 @@ func (x *SessionMeter) GetShares() []*ShareMeter {
 	return nil
 }
 
+// EnforceCommand makes every group need grants for the default share too. From rules 18 on.
+type EnforceCommand struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnforceCommand) Reset() {
+	*x = EnforceCommand{}
+	mi := &file_control_controlpb_command_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnforceCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnforceCommand) ProtoMessage() {}
+
+func (x *EnforceCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_command_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnforceCommand.ProtoReflect.Descriptor instead.
+func (*EnforceCommand) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{43}
+}
+
 // EncryptCommand switches a share to encrypted segments, if it has waited long enough for older agents. From rules 18 on.
 type EncryptCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3876,7 +3929,7 @@ type EncryptCommand struct {
 
 func (x *EncryptCommand) Reset() {
 	*x = EncryptCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[43]
+	mi := &file_control_controlpb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +3941,7 @@ func (x *EncryptCommand) String() string {
 func (*EncryptCommand) ProtoMessage() {}
 
 func (x *EncryptCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[43]
+	mi := &file_control_controlpb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +3954,7 @@ func (x *EncryptCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptCommand.ProtoReflect.Descriptor instead.
 func (*EncryptCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{43}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *EncryptCommand) GetShare() string {
@@ -3918,7 +3971,7 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a#control/controlpb/access_file.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/mirrors.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xbb\x1c\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xfb\x1c\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12*\n" +
 	"\x02by\x18d \x01(\v2\x1a.isthmus.control.v1.AuthorR\x02by\x12;\n" +
@@ -3982,7 +4035,8 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\amirrors\x180 \x01(\v2\".isthmus.control.v1.MirrorsCommandH\x00R\amirrors\x12H\n" +
 	"\vaccess_file\x181 \x01(\v2%.isthmus.control.v1.AccessFileCommandH\x00R\n" +
 	"accessFile\x12>\n" +
-	"\aencrypt\x182 \x01(\v2\".isthmus.control.v1.EncryptCommandH\x00R\aencryptB\x04\n" +
+	"\aencrypt\x182 \x01(\v2\".isthmus.control.v1.EncryptCommandH\x00R\aencrypt\x12>\n" +
+	"\aenforce\x183 \x01(\v2\".isthmus.control.v1.EnforceCommandH\x00R\aenforceB\x04\n" +
 	"\x02op\"j\n" +
 	"\x06Author\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x18\n" +
@@ -4239,7 +4293,8 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\ametered\x18\x01 \x03(\v2 .isthmus.control.v1.SessionMeterR\ametered\"`\n" +
 	"\fSessionMeter\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x126\n" +
-	"\x06shares\x18\x02 \x03(\v2\x1e.isthmus.control.v1.ShareMeterR\x06shares\"&\n" +
+	"\x06shares\x18\x02 \x03(\v2\x1e.isthmus.control.v1.ShareMeterR\x06shares\"\x10\n" +
+	"\x0eEnforceCommand\"&\n" +
 	"\x0eEncryptCommand\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05shareB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
 
@@ -4255,7 +4310,7 @@ func file_control_controlpb_command_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_command_proto_rawDescData
 }
 
-var file_control_controlpb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_control_controlpb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_control_controlpb_command_proto_goTypes = []any{
 	(*Entry)(nil),                   // 0: isthmus.control.v1.Entry
 	(*Command)(nil),                 // 1: isthmus.control.v1.Command
@@ -4300,48 +4355,49 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	(*AuditCommand)(nil),            // 40: isthmus.control.v1.AuditCommand
 	(*MeterCommand)(nil),            // 41: isthmus.control.v1.MeterCommand
 	(*SessionMeter)(nil),            // 42: isthmus.control.v1.SessionMeter
-	(*EncryptCommand)(nil),          // 43: isthmus.control.v1.EncryptCommand
-	nil,                             // 44: isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	nil,                             // 45: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	(*CommitRequest)(nil),           // 46: isthmus.control.v1.CommitRequest
-	(*EndSessionRequest)(nil),       // 47: isthmus.control.v1.EndSessionRequest
-	(*CertificateCommand)(nil),      // 48: isthmus.control.v1.CertificateCommand
-	(*UnreadableRequest)(nil),       // 49: isthmus.control.v1.UnreadableRequest
-	(*UsersCommand)(nil),            // 50: isthmus.control.v1.UsersCommand
-	(*AclsCommand)(nil),             // 51: isthmus.control.v1.AclsCommand
-	(*SharingCommand)(nil),          // 52: isthmus.control.v1.SharingCommand
-	(*InvitationsCommand)(nil),      // 53: isthmus.control.v1.InvitationsCommand
-	(*TablesCommand)(nil),           // 54: isthmus.control.v1.TablesCommand
-	(*ConsumerGroupCommand)(nil),    // 55: isthmus.control.v1.ConsumerGroupCommand
-	(*ShareGroupCommand)(nil),       // 56: isthmus.control.v1.ShareGroupCommand
-	(*ResourceConfig)(nil),          // 57: isthmus.control.v1.ResourceConfig
-	(*TableLoginCommand)(nil),       // 58: isthmus.control.v1.TableLoginCommand
-	(*Labels)(nil),                  // 59: isthmus.control.v1.Labels
-	(*SchemasCommand)(nil),          // 60: isthmus.control.v1.SchemasCommand
-	(*MirrorsCommand)(nil),          // 61: isthmus.control.v1.MirrorsCommand
-	(*AccessFileCommand)(nil),       // 62: isthmus.control.v1.AccessFileCommand
-	(*LoginRequest)(nil),            // 63: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 64: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 65: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 66: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 67: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 68: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 69: isthmus.control.v1.CompactedPartition
-	(*CheckedObject)(nil),           // 70: isthmus.control.v1.CheckedObject
-	(*IndexEntry)(nil),              // 71: isthmus.control.v1.IndexEntry
-	(*ProducerEpoch)(nil),           // 72: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 73: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 74: isthmus.control.v1.WallChange
-	(*GrantsSeen)(nil),              // 75: isthmus.control.v1.GrantsSeen
-	(*AuditEvent)(nil),              // 76: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 77: isthmus.control.v1.ShareMeter
+	(*EnforceCommand)(nil),          // 43: isthmus.control.v1.EnforceCommand
+	(*EncryptCommand)(nil),          // 44: isthmus.control.v1.EncryptCommand
+	nil,                             // 45: isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	nil,                             // 46: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	(*CommitRequest)(nil),           // 47: isthmus.control.v1.CommitRequest
+	(*EndSessionRequest)(nil),       // 48: isthmus.control.v1.EndSessionRequest
+	(*CertificateCommand)(nil),      // 49: isthmus.control.v1.CertificateCommand
+	(*UnreadableRequest)(nil),       // 50: isthmus.control.v1.UnreadableRequest
+	(*UsersCommand)(nil),            // 51: isthmus.control.v1.UsersCommand
+	(*AclsCommand)(nil),             // 52: isthmus.control.v1.AclsCommand
+	(*SharingCommand)(nil),          // 53: isthmus.control.v1.SharingCommand
+	(*InvitationsCommand)(nil),      // 54: isthmus.control.v1.InvitationsCommand
+	(*TablesCommand)(nil),           // 55: isthmus.control.v1.TablesCommand
+	(*ConsumerGroupCommand)(nil),    // 56: isthmus.control.v1.ConsumerGroupCommand
+	(*ShareGroupCommand)(nil),       // 57: isthmus.control.v1.ShareGroupCommand
+	(*ResourceConfig)(nil),          // 58: isthmus.control.v1.ResourceConfig
+	(*TableLoginCommand)(nil),       // 59: isthmus.control.v1.TableLoginCommand
+	(*Labels)(nil),                  // 60: isthmus.control.v1.Labels
+	(*SchemasCommand)(nil),          // 61: isthmus.control.v1.SchemasCommand
+	(*MirrorsCommand)(nil),          // 62: isthmus.control.v1.MirrorsCommand
+	(*AccessFileCommand)(nil),       // 63: isthmus.control.v1.AccessFileCommand
+	(*LoginRequest)(nil),            // 64: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 65: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 66: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 67: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 68: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 69: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 70: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 71: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 72: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 73: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 74: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 75: isthmus.control.v1.WallChange
+	(*GrantsSeen)(nil),              // 76: isthmus.control.v1.GrantsSeen
+	(*AuditEvent)(nil),              // 77: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 78: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
 	2,  // 1: isthmus.control.v1.Command.by:type_name -> isthmus.control.v1.Author
-	46, // 2: isthmus.control.v1.Command.commit:type_name -> isthmus.control.v1.CommitRequest
+	47, // 2: isthmus.control.v1.Command.commit:type_name -> isthmus.control.v1.CommitRequest
 	3,  // 3: isthmus.control.v1.Command.login:type_name -> isthmus.control.v1.LoginCommand
-	47, // 4: isthmus.control.v1.Command.end_session:type_name -> isthmus.control.v1.EndSessionRequest
+	48, // 4: isthmus.control.v1.Command.end_session:type_name -> isthmus.control.v1.EndSessionRequest
 	4,  // 5: isthmus.control.v1.Command.create_topic:type_name -> isthmus.control.v1.CreateTopicCommand
 	5,  // 6: isthmus.control.v1.Command.delete_topic:type_name -> isthmus.control.v1.DeleteTopicCommand
 	16, // 7: isthmus.control.v1.Command.create_partitions:type_name -> isthmus.control.v1.CreatePartitionsCommand
@@ -4370,60 +4426,61 @@ var file_control_controlpb_command_proto_depIdxs = []int32{
 	19, // 30: isthmus.control.v1.Command.init_transactions:type_name -> isthmus.control.v1.InitTransactionsCommand
 	20, // 31: isthmus.control.v1.Command.join_transaction:type_name -> isthmus.control.v1.JoinTransactionCommand
 	21, // 32: isthmus.control.v1.Command.end_transaction:type_name -> isthmus.control.v1.EndTransactionCommand
-	48, // 33: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
+	49, // 33: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
 	13, // 34: isthmus.control.v1.Command.checked:type_name -> isthmus.control.v1.CheckedCommand
-	49, // 35: isthmus.control.v1.Command.unreadable:type_name -> isthmus.control.v1.UnreadableRequest
+	50, // 35: isthmus.control.v1.Command.unreadable:type_name -> isthmus.control.v1.UnreadableRequest
 	14, // 36: isthmus.control.v1.Command.skip:type_name -> isthmus.control.v1.SkipCommand
-	50, // 37: isthmus.control.v1.Command.users:type_name -> isthmus.control.v1.UsersCommand
-	51, // 38: isthmus.control.v1.Command.acls:type_name -> isthmus.control.v1.AclsCommand
-	52, // 39: isthmus.control.v1.Command.sharing:type_name -> isthmus.control.v1.SharingCommand
-	53, // 40: isthmus.control.v1.Command.invitations:type_name -> isthmus.control.v1.InvitationsCommand
-	54, // 41: isthmus.control.v1.Command.tables:type_name -> isthmus.control.v1.TablesCommand
-	55, // 42: isthmus.control.v1.Command.consumer_group:type_name -> isthmus.control.v1.ConsumerGroupCommand
-	56, // 43: isthmus.control.v1.Command.share_group:type_name -> isthmus.control.v1.ShareGroupCommand
-	57, // 44: isthmus.control.v1.Command.resource_config:type_name -> isthmus.control.v1.ResourceConfig
-	58, // 45: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
-	59, // 46: isthmus.control.v1.Command.labels:type_name -> isthmus.control.v1.Labels
-	60, // 47: isthmus.control.v1.Command.schemas:type_name -> isthmus.control.v1.SchemasCommand
-	61, // 48: isthmus.control.v1.Command.mirrors:type_name -> isthmus.control.v1.MirrorsCommand
-	62, // 49: isthmus.control.v1.Command.access_file:type_name -> isthmus.control.v1.AccessFileCommand
-	43, // 50: isthmus.control.v1.Command.encrypt:type_name -> isthmus.control.v1.EncryptCommand
-	63, // 51: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	44, // 52: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	64, // 53: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	7,  // 54: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
-	65, // 55: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	66, // 56: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	67, // 57: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	68, // 58: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	66, // 59: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	69, // 60: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	15, // 61: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	70, // 62: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
-	71, // 63: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
-	71, // 64: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
-	45, // 65: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	72, // 66: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	64, // 67: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	23, // 68: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	23, // 69: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	64, // 70: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	28, // 71: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	26, // 72: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	28, // 73: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	29, // 74: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	33, // 75: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	73, // 76: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	74, // 77: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	75, // 78: isthmus.control.v1.ChangeWallsCommand.was:type_name -> isthmus.control.v1.GrantsSeen
-	76, // 79: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	42, // 80: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	77, // 81: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	82, // [82:82] is the sub-list for method output_type
-	82, // [82:82] is the sub-list for method input_type
-	82, // [82:82] is the sub-list for extension type_name
-	82, // [82:82] is the sub-list for extension extendee
-	0,  // [0:82] is the sub-list for field type_name
+	51, // 37: isthmus.control.v1.Command.users:type_name -> isthmus.control.v1.UsersCommand
+	52, // 38: isthmus.control.v1.Command.acls:type_name -> isthmus.control.v1.AclsCommand
+	53, // 39: isthmus.control.v1.Command.sharing:type_name -> isthmus.control.v1.SharingCommand
+	54, // 40: isthmus.control.v1.Command.invitations:type_name -> isthmus.control.v1.InvitationsCommand
+	55, // 41: isthmus.control.v1.Command.tables:type_name -> isthmus.control.v1.TablesCommand
+	56, // 42: isthmus.control.v1.Command.consumer_group:type_name -> isthmus.control.v1.ConsumerGroupCommand
+	57, // 43: isthmus.control.v1.Command.share_group:type_name -> isthmus.control.v1.ShareGroupCommand
+	58, // 44: isthmus.control.v1.Command.resource_config:type_name -> isthmus.control.v1.ResourceConfig
+	59, // 45: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
+	60, // 46: isthmus.control.v1.Command.labels:type_name -> isthmus.control.v1.Labels
+	61, // 47: isthmus.control.v1.Command.schemas:type_name -> isthmus.control.v1.SchemasCommand
+	62, // 48: isthmus.control.v1.Command.mirrors:type_name -> isthmus.control.v1.MirrorsCommand
+	63, // 49: isthmus.control.v1.Command.access_file:type_name -> isthmus.control.v1.AccessFileCommand
+	44, // 50: isthmus.control.v1.Command.encrypt:type_name -> isthmus.control.v1.EncryptCommand
+	43, // 51: isthmus.control.v1.Command.enforce:type_name -> isthmus.control.v1.EnforceCommand
+	64, // 52: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	45, // 53: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	65, // 54: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	7,  // 55: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
+	66, // 56: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	67, // 57: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	68, // 58: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	69, // 59: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	67, // 60: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	70, // 61: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	15, // 62: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	71, // 63: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	72, // 64: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	72, // 65: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	46, // 66: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	73, // 67: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	65, // 68: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	23, // 69: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	23, // 70: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	65, // 71: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	28, // 72: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	26, // 73: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	28, // 74: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	29, // 75: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	33, // 76: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	74, // 77: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	75, // 78: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	76, // 79: isthmus.control.v1.ChangeWallsCommand.was:type_name -> isthmus.control.v1.GrantsSeen
+	77, // 80: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	42, // 81: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	78, // 82: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	83, // [83:83] is the sub-list for method output_type
+	83, // [83:83] is the sub-list for method input_type
+	83, // [83:83] is the sub-list for extension type_name
+	83, // [83:83] is the sub-list for extension extendee
+	0,  // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -4496,6 +4553,7 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_Mirrors)(nil),
 		(*Command_AccessFile)(nil),
 		(*Command_Encrypt)(nil),
+		(*Command_Enforce)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4503,7 +4561,7 @@ func file_control_controlpb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_command_proto_rawDesc), len(file_control_controlpb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3499,7 +3499,7 @@ type WallChange_RevokeRole struct {
 }
 
 type WallChange_EnforceGrants struct {
-	// enforce_grants makes grants count for the default share, even without bindings. It can't be undone.
+	// enforce_grants is in logs before rules 18, where EnforceCommand replaces it.
 	EnforceGrants bool `protobuf:"varint,13,opt,name=enforce_grants,json=enforceGrants,proto3,oneof"`
 }
 

@@ -16,12 +16,12 @@ func (s *service) caller(ctx context.Context, session uint64) (who access.Caller
 	if who, err = s.callerOf(ctx); err != nil {
 		return who, err
 	}
-	s.node.Peek(func(st *control.State) { who, err = inSession(st, who, session) })
+	s.node.Peek(func(st *control.State) { who, err = s.inSession(st, who, session) })
 	return who, err
 }
 
 // inSession returns the caller as the owner of a session. Only its own agent can use a session.
-func inSession(st *control.State, who access.Caller, session uint64) (access.Caller, error) {
+func (s *service) inSession(st *control.State, who access.Caller, session uint64) (access.Caller, error) {
 	if session == 0 {
 		return who, nil
 	}
@@ -34,7 +34,7 @@ func inSession(st *control.State, who access.Caller, session uint64) (access.Cal
 	}
 	who.Session, who.Agent, who.Group = x.ID, x.Agent, x.Group
 	if who.Open {
-		who.Roles = x.Roles // as claimed at login
+		who.Roles, who.Admin = x.Roles, s.config.TrustAgents // the roles are as claimed at login
 		return who, nil
 	}
 	who.Roles = slices.DeleteFunc(slices.Clone(x.Roles), func(role string) bool { return !slices.Contains(who.Roles, role) })

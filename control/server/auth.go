@@ -383,7 +383,7 @@ func (s *service) tokenCaller(ctx context.Context, c authority.Claims) (access.C
 	case c.Open && !s.isOpen(ctx):
 		return access.Caller{}, fmt.Errorf("%w: %s", errUnproven, s.whyNotOpen(ctx))
 	case c.Open:
-		who.Admin = true // only of the default share, like every caller of an open cluster
+		who.Admin = c.Group == "" || s.config.TrustAgents
 		return who, nil
 	case c.Binding == "": // an operator with a certificate
 		return who, nil

@@ -146,7 +146,7 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 // outcome of its commits.
 func (s *service) checkOwner(who access.Caller, session uint64) (err error) {
 	s.node.Peek(func(st *control.State) {
-		if _, err = inSession(st, who, session); errors.Is(err, errEnded) {
+		if _, err = s.inSession(st, who, session); errors.Is(err, errEnded) {
 			err = nil
 		}
 	})

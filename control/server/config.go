@@ -25,6 +25,9 @@ type Config struct {
 	Outside string
 	// Insecure also allows plain text where other machines can reach Listen.
 	Insecure bool
+	// TrustAgents is for trying things on one machine. It makes admins of agents without a binding. Until somebody creates a grant, it
+	// also gives their groups the default share.
+	TrustAgents bool
 	// Advertise lists additional names and addresses for the node's certificate.
 	Advertise []string
 	// AgentAddresses are the HOST:PORT addresses at which agents reach this node. Agents learn them from the other nodes. Empty: as Listen, or

@@ -154,7 +154,7 @@ func (s *service) authorizeCall(ctx context.Context, call access.Call, session u
 		return who, err
 	}
 	s.node.Peek(func(st *control.State) {
-		if who, err = inSession(st, who, session); err == nil {
+		if who, err = s.inSession(st, who, session); err == nil {
 			err = checkState(st, who, call)
 		}
 	})

@@ -50,6 +50,9 @@ func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*contro
 	if err := s.countLogin(who); err != nil {
 		return nil, err
 	}
+	if err := s.trustGroup(ctx, who); err != nil {
+		return nil, err
+	}
 	key := make([]byte, gossipKeyBytes)
 	if _, err := rand.Read(key); err != nil {
 		return nil, fmt.Errorf("create gossip key of group %q: %w", r.GetGroup(), err)
@@ -124,7 +127,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 	read := func(st *control.State) {
 		if x, known = st.Session(r.GetSession()); known {
 			answer.Shares, answer.Quota, answer.Agents, answer.Walls = st.SharesOf(x), st.Quota(x.Group), st.Agents(x.Group), st.AccessVersion()
-			answer.Keys, answer.GrantsIgnored = keysFor(st, x.Group, r.GetKeysEpoch()), st.GrantsIgnored()
+			answer.Keys = keysFor(st, x.Group, r.GetKeysEpoch())
 			answer.EndingGrants, answer.UnaskedShares = endingGrants(st, x.Group, now), st.UnaskedShares(x.Group, answer.GetShares())
 			answer.EncryptedShares = st.EncryptedAmong(answer.GetShares())
 			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics(), answer.GetShares())

@@ -27,7 +27,7 @@ func changedTopics(st *control.State, who access.Caller, session uint64, have *c
 		return nil
 	}
 	u := &controlpb.TopicsUpdate{Version: &controlpb.TopicsVersion{Term: st.Term(), Changes: latest}}
-	who, err := inSession(st, who, session)
+	who, err := s.inSession(st, who, session)
 	if err != nil || !sameTerm {
 		return u // the agent reads its topics again, and gets the error then
 	}

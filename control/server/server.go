@@ -240,9 +240,12 @@ func (s *service) activeSessions() (ids []uint64) {
 	return ids
 }
 
-// prepareTerm creates the default share and starts the coordinator.
+// prepareTerm creates the default share, enforces grants and starts the coordinator.
 func (s *service) prepareTerm(ctx context.Context) error {
 	if err := s.ensureShare(ctx); err != nil {
+		return err
+	}
+	if err := s.enforceGrants(ctx); err != nil {
 		return err
 	}
 	if err := s.tunnel.Elected(ctx); err != nil {

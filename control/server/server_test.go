@@ -37,7 +37,7 @@ type testbed struct {
 // testConfig returns a configuration whose sessions outlast a test, because most agents of these tests send no heartbeats.
 func testConfig() Config {
 	c := Default()
-	c.BucketURL, c.Tick = "mem://", 10*time.Millisecond
+	c.BucketURL, c.Tick, c.TrustAgents = "mem://", 10*time.Millisecond, true
 	c.Raft.Limits.Lease, c.Raft.Limits.GapPatience = 10*time.Minute, 20*time.Minute
 	return c
 }

@@ -47,7 +47,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		reports = s.leases.reported()
 	}
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
-		answer.ClockFrozen, answer.GrantsIgnored = st.Frozen(), st.GrantsIgnored()
+		answer.ClockFrozen = st.Frozen()
 		rights := st.Rights(who)
 		if rights.SeesAll() {
 			n := st.Stats()

@@ -34,7 +34,9 @@ func (s *service) runTicks(ctx context.Context) {
 		case <-tick.C:
 		}
 		s.collectSeeds()
-		for _, what := range []func(context.Context) error{s.expire, s.expireTransactions, s.tickState, s.rotate, s.flushAudit, s.flushDenials, s.flushMeters, s.collectMemory} {
+		for _, what := range []func(context.Context) error{
+			s.expire, s.expireTransactions, s.tickState, s.enforceGrants, s.rotate, s.flushAudit, s.flushDenials, s.flushMeters, s.collectMemory,
+		} {
 			if err := what(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, raft.ErrNotLeader) {
 				s.log.Warn("tick failed, trying again", "error", err)
 			}

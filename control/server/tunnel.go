@@ -96,7 +96,7 @@ func (s *service) forward(ctx context.Context, t *term, who access.Caller, r *co
 			err = refuse(who, d)
 			return
 		}
-		who, err = inSession(st, who, r.GetSession())
+		who, err = s.inSession(st, who, r.GetSession())
 	})
 	if err != nil {
 		return nil, err

@@ -81,7 +81,7 @@ func (s *service) reviewWatch(w *hub.Watch, who access.Caller) {
 
 // mayWatch returns an error if the session has ended or may not watch at all.
 func mayWatch(st *control.State, who access.Caller) error {
-	if _, err := inSession(st, who, who.Session); err != nil {
+	if _, err := s.inSession(st, who, who.Session); err != nil {
 		return err
 	}
 	return checkState(st, who, access.Call{Kind: access.CallWatch})

@@ -52,7 +52,8 @@ func newControlConfig(t *testing.T, dir, bucket string) controlConfig {
 	c := controlConfig{node.Default(), node.Deps{Log: logOf(t), Registry: obs.NewRegistry()}}
 	c.Raft.Dir, c.BucketURL, c.HTTP, c.Version = filepath.Join(dir, "control"), bucket, "", version
 	c.SecretsKey = filepath.Join(dir, "secrets.key") // the node creates it
-	c.Listen = freeport.Of(t)                        // stays reserved while the node is stopped
+	c.TrustAgents = true
+	c.Listen = freeport.Of(t) // stays reserved while the node is stopped
 	return c
 }
 

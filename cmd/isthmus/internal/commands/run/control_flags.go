@@ -46,6 +46,8 @@ func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.BoolVar(&config.Insecure, "insecure", false, "allow plain text on addresses that other machines can reach")
 	f.BoolVar(&config.AutoCreate, "auto-create-topics", config.AutoCreate, "create a topic when a client asks for it by name")
 	f.Int32Var(&config.DefaultPartitions, "num-partitions", config.DefaultPartitions, "partitions of a topic if its creator does not choose a number")
+	f.BoolVar(&config.TrustAgents, "trust-agents", config.TrustAgents, "for trying things on one machine, before the first binding: "+
+		"Kafka clients may change every topic, and each group gets grants for the share default until somebody creates another grant")
 	cli.AddUnder(f, "The console, with single sign-on:", func(f *pflag.FlagSet) { addConsoleFlags(f, &config.console) })
 	cli.AddUnder(f, "Limits and durations that most clusters never change:", func(f *pflag.FlagSet) { limitFlags(f, &config.Config.Config) })
 }

@@ -209,7 +209,7 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 func (p *playground) adjustControl(c *node.Config, deps *node.Deps) {
 	// Agents learn of a grant with their next heartbeat. At this rate, that is before the user types the next command.
 	c.Raft.Limits.Heartbeat = playgroundHeartbeat
-	c.MinTableFreshness = time.Second
+	c.MinTableFreshness, c.TrustAgents = time.Second, true
 	if p.stage != nil { // not at the default address, where a command that plays no account would log in with real credentials
 		c.Cluster, c.Admission.STSRegions, c.Admission.STSEndpoint = accountsCluster, []string{cloudRegion}, p.stage.url
 		deps.Credentials = p.stage.control

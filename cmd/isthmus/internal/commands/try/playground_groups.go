@@ -18,7 +18,6 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/units"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // maxPlaygroundGroups bounds --groups, because all agents share the memory of one process.
@@ -181,8 +180,7 @@ func withPort(address string) (string, error) {
 	return net.JoinHostPort(host, port), listener.Close()
 }
 
-// playgroundGrants let the playground's own group use all topics and tables. They are the cluster's first grants, so from the start every other
-// group needs one, and no grant that the user creates takes access away from this agent.
+// playgroundGrants let the playground's own group use all topics and tables. Every other group needs grants from the user.
 var playgroundGrants = []client.AccessGrant{
 	{Access: "produce", Create: true},
 	{Access: grants.Fetch},
@@ -200,7 +198,7 @@ func grantPlayground(ctx context.Context, operator *client.Client, group string)
 		return nil
 	}
 	for _, g := range playgroundGrants {
-		g.Name, g.Group, g.Share = group+"-"+g.Access, group, topic.DefaultShare
+		g.Name, g.Group, g.Share = group+"-"+g.Access, group, controlpb.AllShares
 		if err := operator.PutGrant(ctx, g); err != nil {
 			return fmt.Errorf("create grant %s: %w", g.Name, err)
 		}
