@@ -1,4 +1,4 @@
-# The access config for isthmus binding apply -f: where each share is, which groups may use it, and the identities of their agents.
+# The access config for isthmus apply -f: where each share is, which groups may use it, and the identities of their agents.
 
 module "bindings" {
   source = "../bindings"
@@ -31,5 +31,5 @@ module "bindings" {
   }
   admins = { for name, a in var.admin_identities : name => { method = "azure-oidc", issuer = lower(a.tenant_id), sub = lower(a.principal_id) } }
 
-  table_grants = { for name, r in var.table_readers : name => r.grants }
+  table_grants = { for name, r in local.table_readers : name => r.grants }
 }

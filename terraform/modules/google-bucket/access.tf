@@ -1,4 +1,4 @@
-# The access config for isthmus binding apply -f: where each share is, which groups may use it, and the identities of their agents.
+# The access config for isthmus apply -f: where each share is, which groups may use it, and the identities of their agents.
 
 locals {
   external_ids = { for name, p in local.proofs : name => p.provider == "" ? "" : "//${local.pool}/providers/${p.provider}" }
@@ -35,5 +35,5 @@ module "bindings" {
   }
   admins = { for name, email in var.admin_accounts : name => { method = "google-oidc", sub = email } }
 
-  table_grants = { for name, r in var.table_readers : name => r.grants }
+  table_grants = { for name, r in local.table_readers : name => r.grants }
 }

@@ -5,7 +5,7 @@
 //   - NewPlan changes nothing. It tries all changes on a copy of the control plane's state, so a plan is refused as a whole.
 //   - A plan changes the cluster only with the calls of the other commands. It needs their rights, and leaves their audit events.
 //   - A plan removes only objects whose labels name its files, and none that a remaining object needs.
-//   - A plan gives nothing to a group that is revoked.
+//   - A plan gives nothing to a group that is revoked, and creates no grant, binding or mirror again that somebody has deleted.
 //
 // # Terms
 //
@@ -173,7 +173,7 @@ func objectsOf(f *clusterfile.File) (all []object) {
 		wrap(f.Users, func(x clusterfile.User) object { return &user{User: x} }),
 		wrap(f.UserIssuers, func(x clusterfile.UserIssuer) object { return &userIssuer{x} }),
 		wrap(f.UserRules, func(x clusterfile.UserRule) object { return &userRule{x} }),
-		wrap(f.Grants, func(x clusterfile.Grant) object { return &grant{x} }),
+		wrap(those(f.Grants, func(x clusterfile.Grant) bool { return x.CopyOf == "" }), func(x clusterfile.Grant) object { return &grant{x} }),
 		wrap(f.BindingIssuers, func(x clusterfile.BindingIssuer) object { return &bindingIssuer{x} }),
 		wrap(f.Bindings, func(x clusterfile.Binding) object { return &binding{x} }),
 	)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -66,13 +68,13 @@ func sharesOf(b client.Binding) string {
 
 func newBinding() *cobra.Command {
 	return cli.Parent("binding", "Assign identities to groups, and give people their rights",
-		"  isthmus binding create prod-agents --arn arn:aws:iam::222222222222:role/isthmus-agent-prod --group prod --roles produce\n  isthmus binding apply -f bindings.yaml",
+		"  isthmus binding create prod-agents --arn arn:aws:iam::222222222222:role/isthmus-agent-prod --group prod --roles produce\n  isthmus binding list",
 		newBindingCreate(), bindingObject.listCommand(cli.ByAny("group", func(b client.Binding) []string { return append([]string{b.Group}, b.Member...) })),
 		bindingObject.describeCommand("prod-agents"), newBindingAlter(),
 		bindingObject.deleteCommand("Delete a binding, and end the sessions that depend on it", "prod-agents"),
 		bindingObject.restoreCommand("prod-agents", func(ctx context.Context, o *cli.Operator, _ *cobra.Command, name string) error {
 			return o.Client.RestoreBinding(ctx, name)
-		}), newBindingApply(), newBindingIssuer())
+		}), newBindingIssuer())
 }
 
 // bindingFlags holds the flags of a binding.
@@ -104,7 +106,7 @@ func (f *bindingFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.match.URI, "uri", "", "spiffe:// URI in a certificate")
 	flags.StringVar(&f.group, "group", "", "group of agents that the identity belongs to")
 	flags.Var(&f.roles, "roles", "roles that its agents may have, one or more of: "+cli.RolesHelp())
-	flags.StringSliceVar(&f.shares, "shares", nil, "limit the binding to these shares; default: all shares that the group has grants for")
+	flags.StringSliceVar(&f.shares, "shares", nil, "limit the binding to these shares; default, or '*': all shares that the group has grants for")
 	flags.StringSliceVar(&f.idPrefixes, "id-prefixes", nil, "prefixes that its consumer groups and transactional ids must have; '*' allows all (default GROUP-)")
 	flags.BoolVar(&f.admin, "admin", false, "make the identity an operator, who may see and change everything")
 	flags.BoolVar(&f.view, "view", false, "let a person see everything but secrets, and change nothing")
@@ -121,6 +123,9 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding, logins []cli
 			some = true
 			set()
 		}
+	}
+	if slices.Contains(f.shares, controlpb.AllShares) {
+		f.shares = nil
 	}
 	for flag, set := range map[string]func(){
 		"arn": func() { b.Match.ARN = f.match.ARN }, "unique-id": func() { b.Match.UniqueID = f.match.UniqueID },
