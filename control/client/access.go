@@ -11,9 +11,8 @@ import (
 
 // AccessQuery asks who can use a topic.
 type AccessQuery struct {
-	Topic      string // empty: any topic of the default share
-	Group      string // empty: all groups
-	AsEnforced bool   // answer as if grants were enforced already
+	Topic string // empty: any topic of the default share
+	Group string // empty: all groups
 }
 
 // TopicAccess lists who can use a topic.
@@ -56,7 +55,7 @@ type CoveringGrant struct {
 
 // Access asks who can use a topic. It needs admin. The error for a topic that does not exist wraps topic.ErrUnknown.
 func (c *Client) Access(ctx context.Context, q AccessQuery) (TopicAccess, error) {
-	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Access(ctx, &controlpb.AccessRequest{Topic: q.Topic, Group: q.Group, AsEnforced: q.AsEnforced})
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Access(ctx, &controlpb.AccessRequest{Topic: q.Topic, Group: q.Group})
 	switch {
 	case err != nil:
 		return TopicAccess{}, err

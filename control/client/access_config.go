@@ -27,7 +27,7 @@ type AccessConfig struct {
 	Open bool `json:"open"`
 	// Logins are the login methods of the control plane. Older versions do not report them.
 	Logins []Login `json:"logins,omitempty"`
-	// Unenforced: every group may use the share default without a grant.
+	// Unenforced: every group may use the share default without a grant, as version 0.6 allows.
 	Unenforced  bool         `json:"-"`
 	Revocations []Revocation `json:"-"`
 	ClosedRoles []ClosedRole `json:"-"`
@@ -218,11 +218,15 @@ func (c *Client) AccessConfigWithOlderGroups(ctx context.Context) (AccessConfig,
 	return c.accessConfig(ctx, &controlpb.WallsRequest{OlderGroups: true})
 }
 
+// SawUnenforced reports whether the last AccessConfig was Unenforced.
+func (c *Client) SawUnenforced() bool { return c.unenforced.Load() }
+
 func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) (AccessConfig, error) {
 	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Walls(ctx, ask)
 	if err != nil {
 		return AccessConfig{}, err
 	}
+	c.unenforced.Store(got.GetUnenforced())
 	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen(), Unenforced: got.GetUnenforced(), Suspension: got.GetSuspension()}
 	for _, l := range got.GetLogins() {
 		w.Logins = append(w.Logins, Login{l.GetMethod(), l.GetOf()})

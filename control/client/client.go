@@ -43,6 +43,7 @@ type Client struct {
 	incarnation atomic.Uint32 // of the last login
 	subscribed  atomic.Pointer[controlpb.MetricsSubscriptions]
 	unreadCA    atomic.Bool // the last call of Config.Authorities failed
+	unenforced  atomic.Bool // see SawUnenforced
 	batcher     batcher
 	logins      loginBatcher
 	tokenLogins loginBatcher

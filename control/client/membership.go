@@ -232,9 +232,6 @@ func (m *Membership) notifyChanges(last, beat Beat, first bool) {
 	if !slices.Equal(last.Seeds, beat.Seeds) {
 		m.hooks.Seeds(beat.Seeds)
 	}
-	if beat.GrantsIgnored && !last.GrantsIgnored {
-		m.log.Warn("access is not enforced: every group can read and write all topics of the share default, whatever grants say (isthmus grant enforce changes that)")
-	}
 	if m.hooks.LoginVersion != nil {
 		m.hooks.LoginVersion(beat.LoginVersion)
 	}

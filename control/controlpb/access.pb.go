@@ -25,9 +25,8 @@ const (
 
 type AccessRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`                              // empty: any topic of the default share
-	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`                              // empty: all groups
-	AsEnforced    bool                   `protobuf:"varint,3,opt,name=as_enforced,json=asEnforced,proto3" json:"as_enforced,omitempty"` // answer as if grants were enforced already
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"` // empty: any topic of the default share
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"` // empty: all groups
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -74,13 +73,6 @@ func (x *AccessRequest) GetGroup() string {
 		return x.Group
 	}
 	return ""
-}
-
-func (x *AccessRequest) GetAsEnforced() bool {
-	if x != nil {
-		return x.AsEnforced
-	}
-	return false
 }
 
 type AccessResponse struct {
@@ -402,12 +394,10 @@ var File_control_controlpb_access_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_access_proto_rawDesc = "" +
 	"\n" +
-	"\x1econtrol/controlpb/access.proto\x12\x12isthmus.control.v1\"\\\n" +
+	"\x1econtrol/controlpb/access.proto\x12\x12isthmus.control.v1\"A\n" +
 	"\rAccessRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1f\n" +
-	"\vas_enforced\x18\x03 \x01(\bR\n" +
-	"asEnforced\"\xcf\x01\n" +
+	"\x05group\x18\x02 \x01(\tR\x05groupJ\x04\b\x03\x10\x04\"\xcf\x01\n" +
 	"\x0eAccessResponse\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12#\n" +
 	"\runknown_topic\x18\x02 \x01(\bR\funknownTopic\x127\n" +

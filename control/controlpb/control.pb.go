@@ -4114,23 +4114,22 @@ func (x *WallsRequest) GetOlderGroups() bool {
 }
 
 type WallsResponse struct {
-	state              protoimpl.MessageState `protogen:"open.v1"`
-	Shares             []*Share               `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"`
-	Groups             []*AgentGroup          `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
-	Grants             []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
-	Bindings           []*Binding             `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
-	Open               bool                   `protobuf:"varint,5,opt,name=open,proto3" json:"open,omitempty"`                                                         // there are no bindings: every caller from loopback is admitted
-	Logins             []*Login               `protobuf:"bytes,6,rep,name=logins,proto3" json:"logins,omitempty"`                                                      // the login methods of this node
-	Unenforced         bool                   `protobuf:"varint,7,opt,name=unenforced,proto3" json:"unenforced,omitempty"`                                             // every group may use the default share without a grant
-	EnforcesFirstGrant bool                   `protobuf:"varint,8,opt,name=enforces_first_grant,json=enforcesFirstGrant,proto3" json:"enforces_first_grant,omitempty"` // with unenforced: the first grant ends that
-	Offers             []*Grant               `protobuf:"bytes,9,rep,name=offers,proto3" json:"offers,omitempty"`                                                      // grants of owners that wait for their groups. A grant with the same name has what is in effect
-	Unasked            []string               `protobuf:"bytes,10,rep,name=unasked,proto3" json:"unasked,omitempty"`                                                   // names of grants to read that their groups have not accepted
-	Revocations        []*Revocation          `protobuf:"bytes,11,rep,name=revocations,proto3" json:"revocations,omitempty"`                                           // an owner gets only group and time
-	ClosedRoles        []*ClosedRole          `protobuf:"bytes,12,rep,name=closed_roles,json=closedRoles,proto3" json:"closed_roles,omitempty"`
-	Guests             []*Guest               `protobuf:"bytes,13,rep,name=guests,proto3" json:"guests,omitempty"`
-	Suspension         *Suspension            `protobuf:"bytes,14,opt,name=suspension,proto3" json:"suspension,omitempty"` // only for callers who see everything
-	Encryption         []*ShareEncryption     `protobuf:"bytes,15,rep,name=encryption,proto3" json:"encryption,omitempty"` // one for each of shares; none: the control plane has version 0.6
-	Encrypts           bool                   `protobuf:"varint,16,opt,name=encrypts,proto3" json:"encrypts,omitempty"`    // its log rules let shares switch
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Shares      []*Share               `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"`
+	Groups      []*AgentGroup          `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	Grants      []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
+	Bindings    []*Binding             `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	Open        bool                   `protobuf:"varint,5,opt,name=open,proto3" json:"open,omitempty"`               // there are no bindings: every caller from loopback is admitted
+	Logins      []*Login               `protobuf:"bytes,6,rep,name=logins,proto3" json:"logins,omitempty"`            // the login methods of this node
+	Unenforced  bool                   `protobuf:"varint,7,opt,name=unenforced,proto3" json:"unenforced,omitempty"`   // every group may use the default share without a grant
+	Offers      []*Grant               `protobuf:"bytes,9,rep,name=offers,proto3" json:"offers,omitempty"`            // grants of owners that wait for their groups. A grant with the same name has what is in effect
+	Unasked     []string               `protobuf:"bytes,10,rep,name=unasked,proto3" json:"unasked,omitempty"`         // names of grants to read that their groups have not accepted
+	Revocations []*Revocation          `protobuf:"bytes,11,rep,name=revocations,proto3" json:"revocations,omitempty"` // an owner gets only group and time
+	ClosedRoles []*ClosedRole          `protobuf:"bytes,12,rep,name=closed_roles,json=closedRoles,proto3" json:"closed_roles,omitempty"`
+	Guests      []*Guest               `protobuf:"bytes,13,rep,name=guests,proto3" json:"guests,omitempty"`
+	Suspension  *Suspension            `protobuf:"bytes,14,opt,name=suspension,proto3" json:"suspension,omitempty"` // only for callers who see everything
+	Encryption  []*ShareEncryption     `protobuf:"bytes,15,rep,name=encryption,proto3" json:"encryption,omitempty"` // one for each of shares; none: the control plane has version 0.6
+	Encrypts    bool                   `protobuf:"varint,16,opt,name=encrypts,proto3" json:"encrypts,omitempty"`    // its log rules let shares switch
 	// How other machines reach the control plane, as in an invitation. Only for callers who see everything.
 	Addresses     []string `protobuf:"bytes,24,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	Pin           string   `protobuf:"bytes,25,opt,name=pin,proto3" json:"pin,omitempty"`
@@ -4213,13 +4212,6 @@ func (x *WallsResponse) GetLogins() []*Login {
 func (x *WallsResponse) GetUnenforced() bool {
 	if x != nil {
 		return x.Unenforced
-	}
-	return false
-}
-
-func (x *WallsResponse) GetEnforcesFirstGrant() bool {
-	if x != nil {
-		return x.EnforcesFirstGrant
 	}
 	return false
 }
@@ -5994,10 +5986,9 @@ type HeartbeatResponse struct {
 	Keys            *GossipKeys            `protobuf:"bytes,3,opt,name=keys,proto3" json:"keys,omitempty"`   // if the reported epoch is not the latest
 	Quota           *Quota                 `protobuf:"bytes,4,opt,name=quota,proto3" json:"quota,omitempty"` // absent: none
 	Agents          int32                  `protobuf:"varint,5,opt,name=agents,proto3" json:"agents,omitempty"`
-	Shares          []*Share               `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`                                     // as they are now
-	Walls           uint64                 `protobuf:"varint,7,opt,name=walls,proto3" json:"walls,omitempty"`                                      // increases with every change of the access config
-	ControlNodes    *ControlNodes          `protobuf:"bytes,8,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`     // as in LoginResponse
-	GrantsIgnored   bool                   `protobuf:"varint,9,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // as in StatusResponse
+	Shares          []*Share               `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`                                 // as they are now
+	Walls           uint64                 `protobuf:"varint,7,opt,name=walls,proto3" json:"walls,omitempty"`                                  // increases with every change of the access config
+	ControlNodes    *ControlNodes          `protobuf:"bytes,8,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"` // as in LoginResponse
 	Users           *UsersUpdate           `protobuf:"bytes,10,opt,name=users,proto3" json:"users,omitempty"`
 	Acls            *AclsUpdate            `protobuf:"bytes,11,opt,name=acls,proto3" json:"acls,omitempty"`
 	EndingGrants    []*Grant               `protobuf:"bytes,12,rep,name=ending_grants,json=endingGrants,proto3" json:"ending_grants,omitempty"`          // the first of the group's grants that end within 14 days
@@ -6095,13 +6086,6 @@ func (x *HeartbeatResponse) GetControlNodes() *ControlNodes {
 		return x.ControlNodes
 	}
 	return nil
-}
-
-func (x *HeartbeatResponse) GetGrantsIgnored() bool {
-	if x != nil {
-		return x.GrantsIgnored
-	}
-	return false
 }
 
 func (x *HeartbeatResponse) GetUsers() *UsersUpdate {
@@ -6889,7 +6873,6 @@ type StatusResponse struct {
 	Throughput      *Throughput            `protobuf:"bytes,18,opt,name=throughput,proto3" json:"throughput,omitempty"`                                                                                           // of all agents; absent: the node doesn't lead, or has only just been elected
 	EmptyGroups     []string               `protobuf:"bytes,19,rep,name=empty_groups,json=emptyGroups,proto3" json:"empty_groups,omitempty"`                                                                      // groups that have grants and no agents
 	Problems        []string               `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`                                                                                               // the warnings that mean that something is broken
-	GrantsIgnored   bool                   `protobuf:"varint,21,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"`                                                               // there are grants, but every group may use the default share without one
 	UnstartedGroups []string               `protobuf:"bytes,30,rep,name=unstarted_groups,json=unstartedGroups,proto3" json:"unstarted_groups,omitempty"`                                                          // those of empty_groups whose agents have never logged in
 	StoppedMs       map[string]int64       `protobuf:"bytes,31,rep,name=stopped_ms,json=stoppedMs,proto3" json:"stopped_ms,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // for those of empty_groups whose last agent left lately: how long ago
 	Partial         bool                   `protobuf:"varint,32,opt,name=partial,proto3" json:"partial,omitempty"`                                                                                                // the caller may not see all agents
@@ -7065,13 +7048,6 @@ func (x *StatusResponse) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
-}
-
-func (x *StatusResponse) GetGrantsIgnored() bool {
-	if x != nil {
-		return x.GrantsIgnored
-	}
-	return false
 }
 
 func (x *StatusResponse) GetUnstartedGroups() []string {
@@ -11235,7 +11211,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"1\n" +
 	"\fWallsRequest\x12!\n" +
-	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xd5\x06\n" +
+	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xa9\x06\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -11245,8 +11221,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06logins\x18\x06 \x03(\v2\x19.isthmus.control.v1.LoginR\x06logins\x12\x1e\n" +
 	"\n" +
 	"unenforced\x18\a \x01(\bR\n" +
-	"unenforced\x120\n" +
-	"\x14enforces_first_grant\x18\b \x01(\bR\x12enforcesFirstGrant\x121\n" +
+	"unenforced\x121\n" +
 	"\x06offers\x18\t \x03(\v2\x19.isthmus.control.v1.GrantR\x06offers\x12\x18\n" +
 	"\aunasked\x18\n" +
 	" \x03(\tR\aunasked\x12@\n" +
@@ -11261,7 +11236,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"encryption\x12\x1a\n" +
 	"\bencrypts\x18\x10 \x01(\bR\bencrypts\x12\x1c\n" +
 	"\taddresses\x18\x18 \x03(\tR\taddresses\x12\x10\n" +
-	"\x03pin\x18\x19 \x01(\tR\x03pin\"\xb0\x02\n" +
+	"\x03pin\x18\x19 \x01(\tR\x03pinJ\x04\b\b\x10\t\"\xb0\x02\n" +
 	"\x0fShareEncryption\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x1c\n" +
 	"\tencrypted\x18\x02 \x01(\bR\tencrypted\x12(\n" +
@@ -11408,7 +11383,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\aobjects\x18\x03 \x01(\x03R\aobjects\x12#\n" +
 	"\rgarbage_bytes\x18\x04 \x01(\x03R\fgarbageBytes\x12'\n" +
-	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\xb1\x06\n" +
+	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\x90\x06\n" +
 	"\x11HeartbeatResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x14\n" +
 	"\x05seeds\x18\x02 \x03(\tR\x05seeds\x122\n" +
@@ -11417,8 +11392,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06agents\x18\x05 \x01(\x05R\x06agents\x121\n" +
 	"\x06shares\x18\x06 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x12\x14\n" +
 	"\x05walls\x18\a \x01(\x04R\x05walls\x12E\n" +
-	"\rcontrol_nodes\x18\b \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\x12%\n" +
-	"\x0egrants_ignored\x18\t \x01(\bR\rgrantsIgnored\x125\n" +
+	"\rcontrol_nodes\x18\b \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\x125\n" +
 	"\x05users\x18\n" +
 	" \x01(\v2\x1f.isthmus.control.v1.UsersUpdateR\x05users\x122\n" +
 	"\x04acls\x18\v \x01(\v2\x1e.isthmus.control.v1.AclsUpdateR\x04acls\x12>\n" +
@@ -11429,7 +11403,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\vquota_parts\x18\x10 \x03(\x01R\n" +
 	"quotaParts\x12%\n" +
 	"\x0eunasked_shares\x18\x11 \x03(\tR\runaskedShares\x12)\n" +
-	"\x10encrypted_shares\x18\x12 \x03(\tR\x0fencryptedShares\"-\n" +
+	"\x10encrypted_shares\x18\x12 \x03(\tR\x0fencryptedSharesJ\x04\b\t\x10\n" +
+	"\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x14\n" +
 	"\x12EndSessionResponse\"X\n" +
@@ -11479,7 +11454,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x03(\v2\x1f.isthmus.control.v1.CallRequestR\x05calls\"M\n" +
 	"\x0fCallAllResponse\x12:\n" +
 	"\aanswers\x18\x01 \x03(\v2 .isthmus.control.v1.CallResponseR\aanswers\"\x0f\n" +
-	"\rStatusRequest\"\xd3\a\n" +
+	"\rStatusRequest\"\xb2\a\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -11507,15 +11482,14 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"throughput\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ThroughputR\n" +
 	"throughput\x12!\n" +
 	"\fempty_groups\x18\x13 \x03(\tR\vemptyGroups\x12\x1a\n" +
-	"\bproblems\x18\x14 \x03(\tR\bproblems\x12%\n" +
-	"\x0egrants_ignored\x18\x15 \x01(\bR\rgrantsIgnored\x12)\n" +
+	"\bproblems\x18\x14 \x03(\tR\bproblems\x12)\n" +
 	"\x10unstarted_groups\x18\x1e \x03(\tR\x0funstartedGroups\x12P\n" +
 	"\n" +
 	"stopped_ms\x18\x1f \x03(\v21.isthmus.control.v1.StatusResponse.StoppedMsEntryR\tstoppedMs\x12\x18\n" +
 	"\apartial\x18  \x01(\bR\apartial\x1a<\n" +
 	"\x0eStoppedMsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x84\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\x15\x10\x16\"\x84\x01\n" +
 	"\n" +
 	"Throughput\x12\x19\n" +
 	"\bbytes_in\x18\x01 \x01(\x03R\abytesIn\x12\x1b\n" +

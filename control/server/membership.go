@@ -130,7 +130,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 			answer.Keys = keysFor(st, x.Group, r.GetKeysEpoch())
 			answer.EndingGrants, answer.UnaskedShares = endingGrants(st, x.Group, now), st.UnaskedShares(x.Group, answer.GetShares())
 			answer.EncryptedShares = st.EncryptedAmong(answer.GetShares())
-			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics(), answer.GetShares())
+			answer.Topics = s.changedTopics(st, who, x.ID, r.GetTopics(), answer.GetShares())
 			answer.Users, answer.Rules = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}, st.Rules()
 			sources = st.LoginSources(x.Group)
 			if all := st.MetricsSubscriptions(x.Group); all.GetSum() != r.GetSubscriptionsSum() {

@@ -10,7 +10,7 @@ import (
 
 // changedTopics returns the topics of an agent's shares that it may see, and that have changed since its last heartbeat. It returns nil
 // if the agent is up to date.
-func changedTopics(st *control.State, who access.Caller, session uint64, have *controlpb.TopicsVersion, shares []*controlpb.Share) *controlpb.TopicsUpdate {
+func (s *service) changedTopics(st *control.State, who access.Caller, session uint64, have *controlpb.TopicsVersion, shares []*controlpb.Share) *controlpb.TopicsUpdate {
 	if have == nil {
 		return nil
 	}

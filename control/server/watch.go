@@ -54,7 +54,7 @@ func (s *service) Watch(stream grpc.BidiStreamingServer[controlpb.WatchRequest, 
 	s.m.watchStreams.Inc()
 	defer s.m.watchStreams.Dec()
 	err = s.runStream(stream.Context(), t,
-		recheck{func(st *control.State) error { return mayWatch(st, who) }, func() { s.reviewWatch(w, who) }},
+		recheck{func(st *control.State) error { return s.mayWatch(st, who) }, func() { s.reviewWatch(w, who) }},
 		func(ctx context.Context) error { return s.receiveWatch(ctx, stream, w, who, first) },
 		func(ctx context.Context) error { return s.sendWatch(ctx, stream, w, who) })
 	if errors.Is(err, io.EOF) {
@@ -66,7 +66,7 @@ func (s *service) Watch(stream grpc.BidiStreamingServer[controlpb.WatchRequest, 
 // watcher authenticates a caller that opens a watch.
 func (s *service) watcher(ctx context.Context, session uint64) (who access.Caller, err error) {
 	if who, err = s.caller(ctx, session); err == nil {
-		s.node.Peek(func(st *control.State) { err = mayWatch(st, who) })
+		s.node.Peek(func(st *control.State) { err = s.mayWatch(st, who) })
 	}
 	return who, err
 }
@@ -80,7 +80,7 @@ func (s *service) reviewWatch(w *hub.Watch, who access.Caller) {
 }
 
 // mayWatch returns an error if the session has ended or may not watch at all.
-func mayWatch(st *control.State, who access.Caller) error {
+func (s *service) mayWatch(st *control.State, who access.Caller) error {
 	if _, err := s.inSession(st, who, who.Session); err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func (s *service) addWatch(ctx context.Context, w *hub.Watch, who access.Caller,
 	for part := range slices.Chunk(partitions, readPart) {
 		var err error
 		s.node.Peek(func(st *control.State) {
-			if err = mayWatch(st, who); err != nil {
+			if err = s.mayWatch(st, who); err != nil {
 				return
 			}
 			for _, p := range part {

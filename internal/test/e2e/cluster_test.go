@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -55,6 +56,9 @@ type process struct {
 
 func start(t *testing.T, env []string, name string, args ...string) *process {
 	t.Helper()
+	if len(args) > 0 && args[0] == "control" {
+		env = append(slices.Clone(env), proc.TrustAgents)
+	}
 	return &process{Process: proc.StartLogged(t, proc.Command(env, name, args...)), t: t, name: name, args: args, env: env}
 }
 

@@ -119,7 +119,7 @@ func startIsthmus(t *testing.T) string {
 	}
 	control, kafka := freeport.Of(t), freeport.Of(t)
 	serve("control", "--data-dir", filepath.Join(dir, "control"), "--bucket", "file://"+filepath.Join(dir, "bucket"), "--listen", control,
-		"--secrets-key", filepath.Join(dir, "secrets.key"))
+		"--secrets-key", filepath.Join(dir, "secrets.key"), "--trust-agents")
 	command(t, nil, bin, "acl", "mode", "shadow", "--group", "compared", "--control", control)
 	serve("agent", "--control", control, "--group", "compared", "--roles", "produce,fetch", "--kafka", kafka, "--gossip", freeport.Of(t))
 	return kafka

@@ -41,6 +41,7 @@ func newThreeNodes(t *testing.T, seed uint64) *threeNodes {
 	}
 	for i := range c.nodes {
 		m := &member{config: server.Default(), clients: openLink(t, seed*3+uint64(i)), others: map[string]*faultnet.Link{}, routes: map[string]string{}}
+		m.config.TrustAgents = true
 		m.config.BucketURL, m.config.Listen, m.config.DefaultPartitions = bucket, addresses[i], partitions
 		m.config.Raft.Dir, m.config.Raft.NodeID, m.config.Raft.Peers = filepath.Join(t.TempDir(), "control"), fmt.Sprint(i+1), peers
 		m.config.Raft.TurnLook, m.config.Tick = 100*time.Millisecond, 10*time.Millisecond

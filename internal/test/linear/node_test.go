@@ -35,7 +35,7 @@ type singleNode struct {
 func newSingleNode(t *testing.T, seed uint64) *singleNode {
 	b := &singleNode{t: t, config: server.Default(), store: memstore.New(nil), net: openLink(t, seed)}
 	b.config.BucketURL, b.config.Listen = "mem://", "127.0.0.1:0"
-	b.config.Raft.Dir = t.TempDir()
+	b.config.Raft.Dir, b.config.TrustAgents = t.TempDir(), true
 	b.config.Raft.ElectionTimeout = 10 * time.Millisecond
 	b.config.Raft.TurnLook = 50 * time.Millisecond
 	b.config.Tick = 10 * time.Millisecond

@@ -49,6 +49,7 @@ type Part struct {
 func Define(ctx context.Context, dir string, parts ...Part) (d Definitions, err error) {
 	log, ofControl, ofAgent := slog.New(slog.DiscardHandler), obs.NewRegistry(), obs.NewRegistry()
 	c := node.Default()
+	c.TrustAgents = true
 	c.Raft.Dir, c.BucketURL = filepath.Join(dir, "control"), "file://"+filepath.Join(dir, "bucket")
 	c.Listen, c.HTTP = "127.0.0.1:0", ""
 	control, err := node.Start(ctx, c, node.Deps{Log: log, Registry: ofControl})

@@ -106,6 +106,7 @@ func (c *busyCluster) registry() *prometheus.Registry {
 func startBusyCluster(t *testing.T) *busyCluster {
 	c, ctx, dir, log := &busyCluster{}, context.WithoutCancel(t.Context()), t.TempDir(), slog.New(slog.DiscardHandler)
 	config := node.Default()
+	config.TrustAgents = true
 	config.Raft.Dir, config.Listen, config.HTTP = filepath.Join(dir, "control"), "127.0.0.1:0", ""
 	config.BucketURL = "file://" + filepath.Join(dir, "bucket") + "?latency=s3-express&faults=503@get:0.1"
 	config.SecretsKey = filepath.Join(dir, "secrets.key")

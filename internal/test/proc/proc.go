@@ -40,6 +40,10 @@ func Command(variables []string, program string, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// TrustAgents is the variable with which a control node gives grants and admin to agents without a binding. Unlike the flag, it doesn't
+// stop an earlier release.
+const TrustAgents = "ISTHMUS_TRUST_AGENTS=true"
+
 // Start starts a command. The command of an earlier start must have exited.
 func (p *Process) Start(cmd *exec.Cmd) error {
 	if p.Log != "" {

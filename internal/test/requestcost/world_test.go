@@ -56,6 +56,7 @@ func must(t *testing.T, err error) {
 func newWorld(t *testing.T) *world {
 	ctx, dir, log := context.WithoutCancel(t.Context()), t.TempDir(), slog.New(slog.DiscardHandler)
 	config := node.Default()
+	config.TrustAgents = true
 	config.Raft.Dir, config.Listen, config.HTTP = filepath.Join(dir, "control"), "127.0.0.1:0", ""
 	config.BucketURL, config.Tunnel.Coordinator.InitialRebalanceDelay = "file://"+filepath.Join(dir, "bucket"), 0
 	config.SecretsKey = filepath.Join(dir, "secrets.key") // without one, no request would create a user

@@ -189,7 +189,7 @@ func (c *cluster) startControl(ctx context.Context) error {
 		}
 		n.dir = filepath.Join(dir, "data-"+n.id)
 		n.args = []string{
-			"control", "--id", n.id, "--data-dir", n.dir, "--secrets-key", c.secretsKey(), "--bucket", c.url, "--peers", strings.Join(peers, ","),
+			"control", "--trust-agents", "--id", n.id, "--data-dir", n.dir, "--secrets-key", c.secretsKey(), "--bucket", c.url, "--peers", strings.Join(peers, ","),
 			"--listen", n.listen, "--http", n.HTTP, "--sweep-interval", "15s", "--compact-after", "4s", "--compact-again-after", "15s",
 			// Agents would learn the real address, and bypass the proxies that cut them off. Nothing listens at this one.
 			"--advertise-address", "127.0.0.1:1",

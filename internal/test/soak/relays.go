@@ -90,7 +90,7 @@ func (p *relayPair) start(ctx context.Context) (err error) {
 		return err
 	}
 	listen := p.host(2) + ":7400"
-	n.args = []string{"control", "--data-dir", filepath.Join(p.config.Dir, "data"), "--bucket", p.bucketURL("relays"), "--listen", listen, "--http", n.HTTP}
+	n.args = []string{"control", "--trust-agents", "--data-dir", filepath.Join(p.config.Dir, "data"), "--bucket", p.bucketURL("relays"), "--listen", listen, "--http", n.HTTP}
 	p.controls = []*controlNode{{node: n, listen: listen}}
 	if err := p.startAll(ctx); err != nil {
 		return err

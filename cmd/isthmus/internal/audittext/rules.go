@@ -17,6 +17,8 @@ var rules = map[string][]rule{
 		{"put grant {name}: group {name} may {terms}: it waits until group {name} accepts it", "offered to let {2} {3} (grant {1}, which waits until {4} accepts it)", ""},
 		{"accept grant {name}: group {name} may {terms}", "accepted for {2} that it may {3} (grant {1})", ""},
 		{"remove grant {name}, because its group is gone", "removed the grant {1}, because its group is gone", "the cluster"},
+		{"remove grant {name}, which another one replaces", "removed the grant {1}, which another one replaces", "the cluster"},
+		{"put grant {name}: group {name} may {terms}, because grants are now enforced", "allowed {2} to {3} (grant {1}), which it could do before grants were enforced", "the cluster"},
 		{"enforce grants", "began to enforce grants", ""},
 		{"put binding {binding}", "{1}", ""},
 		{"put binding {name}: {rest}", "set the binding {1} to {2}", ""},

@@ -43,6 +43,9 @@ func (o *Operator) watching(ctx context.Context, args []string, work func(contex
 	if w.before != nil && !w.quiet {
 		o.noteChanges()
 	}
+	if o.Client.SawUnenforced() {
+		o.Note("every group can read and write all topics of the share default, whatever grants say, until all control nodes are upgraded")
+	}
 	return printable.Error(err)
 }
 

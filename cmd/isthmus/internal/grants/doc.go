@@ -1,3 +1,3 @@
-// Package grants is what several families of commands need of grants: the kinds of access, the flags, and the notes about offers,
-// enforcement and table roles.
+// Package grants is what several families of commands need of grants: the kinds of access, the flags, and the notes about offers
+// and table roles.
 package grants

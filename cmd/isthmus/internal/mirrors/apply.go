@@ -55,9 +55,9 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	return made, p.storePatterns(o)
 }
 
-// creates lists what the steps create. It only counts grants and roles, unless the grants are the cluster's first, which concern every group.
+// creates lists what the steps create. It only counts grants and roles.
 func (p *Plan) creates(steps []setup.Step, verbose bool) (lines []string) {
-	if verbose || p.enforces {
+	if verbose {
 		for _, s := range steps {
 			for line := range strings.SplitSeq(s.Text, "\n") {
 				lines = append(lines, strings.TrimPrefix(line, "create "))
@@ -168,16 +168,12 @@ func (p *Plan) grantsStep(o *cli.Operator, made *Made) setup.Step {
 	}
 	return setup.Step{Text: strings.Join(lines, "\n"), Commands: setup.ChangesAccess(changes...), Run: func() error {
 		made.Grants = append(made.Grants, p.Grants()...)
-		err := putGrants(o, p.Grants(), p.enforces)
-		if err != nil && len(p.kept) > 0 { // the next plan no longer makes the first grant
-			o.Note("running this again does not give groups their access to the share default back: see isthmus grant list")
-		}
-		return err
+		return putGrants(o, p.Grants())
 	}}
 }
 
 // Grants returns the grants that the preparation creates.
-func (p *Plan) Grants() []client.AccessGrant { return slices.Concat(p.kept, p.grants) }
+func (p *Plan) Grants() []client.AccessGrant { return p.grants }
 
 // Roles returns the roles that the preparation creates.
 func (p *Plan) Roles() []Role { return p.roles }
@@ -207,10 +203,12 @@ func (p *Plan) Creation(o *cli.Operator, talk io.Writer, made *Made) (steps []se
 }
 
 // putGrants creates grants, which may be the cluster's first. It fails if a group has yet to accept one.
-func putGrants(o *cli.Operator, all []client.AccessGrant, first bool) error {
+func putGrants(o *cli.Operator, all []client.AccessGrant) error {
 	return step(o, func(ctx context.Context) error {
-		if _, err := grants.Put(ctx, o, all, first); err != nil {
-			return err
+		for _, g := range all {
+			if err := o.Client.PutGrant(ctx, g); err != nil {
+				return err
+			}
 		}
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {

@@ -21,14 +21,13 @@ type Cluster struct {
 	Rights client.Rights
 	Reach  *reach.Map
 
-	enforcement client.Enforcement
-	agents      []client.Agent
-	listed      *controlpb.ListMirrorsResponse
-	groups      []*controlpb.MirrorGroup
-	shareOf     map[string]string // by topic
-	compacted   map[string]bool
-	topics      map[string]topic.Topic
-	mirrors     map[string]*mirrorpb.Status
+	agents    []client.Agent
+	listed    *controlpb.ListMirrorsResponse
+	groups    []*controlpb.MirrorGroup
+	shareOf   map[string]string // by topic
+	compacted map[string]bool
+	topics    map[string]topic.Topic
+	mirrors   map[string]*mirrorpb.Status
 }
 
 // Look reads the cluster.
@@ -51,9 +50,6 @@ func Look(ctx context.Context, o *cli.Operator) (*Cluster, error) {
 	}
 	if c.Open {
 		c.Rights.Admin = true
-		if c.enforcement, err = o.Client.Enforcement(ctx); err != nil {
-			return nil, err
-		}
 	}
 	status, err := o.Client.Status(ctx)
 	if err != nil {
@@ -104,9 +100,6 @@ func (c *Cluster) TopicsIn(share string) (names []string) {
 func (c *Cluster) With(f reach.Facts, more ...topic.Topic) *Cluster {
 	next := *c
 	next.AccessConfig, next.Reach = f.AccessConfig, f.Map()
-	if !f.Open { // the first binding ends what a new cluster allows
-		next.enforcement = client.Enforcement{}
-	}
 	next.shareOf, next.compacted, next.topics, next.mirrors = maps.Clone(c.shareOf), maps.Clone(c.compacted), maps.Clone(c.topics), maps.Clone(c.mirrors)
 	for _, t := range more {
 		next.shareOf[t.Name], next.compacted[t.Name], next.topics[t.Name] = t.Share, t.Config.Cleanup.Keyed(), t

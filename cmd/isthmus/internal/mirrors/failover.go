@@ -21,7 +21,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Failover is what happens if mirrors take the place of their source. It comes from the control plane alone, in a number of calls that
@@ -49,9 +48,8 @@ type Failover struct {
 // Failing is a mirror that fails over.
 type Failing struct {
 	mirrortext.Mirror
-	Writers      []string `json:"writers"`               // groups that may write to it afterwards
-	OpenToAll    bool     `json:"open_to_all,omitempty"` // no group needs a grant
-	Partners     []string `json:"partners"`              // that get its records, or may write to it
+	Writers      []string `json:"writers"`  // groups that may write to it afterwards
+	Partners     []string `json:"partners"` // that get its records, or may write to it
 	KeepsForever bool     `json:"keeps_records_forever,omitempty"`
 }
 
@@ -215,7 +213,7 @@ func (c *Cluster) failover(chosen []*mirrorpb.Status, others partners.Facts, ski
 		}
 	}
 	for _, name := range sorted(copied) {
-		f.Consumers = append(f.Consumers, Continuing{Name: name, Unbound: !c.Open && !c.Unenforced && c.Rights.SeesAll() && !MayUseName(c.Bindings, readers, name)})
+		f.Consumers = append(f.Consumers, Continuing{Name: name, Unbound: !c.Open && c.Rights.SeesAll() && !MayUseName(c.Bindings, readers, name)})
 	}
 	f.Obstacles = c.producerObstacles(f.Mirrors)
 	return f
@@ -248,7 +246,7 @@ func partnersIn(f partners.Facts) func(group string, m Failing) bool {
 }
 
 func (c *Cluster) failing(s *mirrorpb.Status, isPartner func(string, Failing) bool) Failing {
-	m := Failing{Mirror: c.Reach.WithReaders(mirrortext.Of(s))[0], OpenToAll: c.Unenforced && s.GetShare() == topic.DefaultShare}
+	m := Failing{Mirror: c.Reach.WithReaders(mirrortext.Of(s))[0]}
 	for _, g := range c.Reach.GrantsFor(m.Share, m.Topic) {
 		// The group that copies always has a grant to write, but may serve no producers.
 		if g.Access == controlpb.RoleProduce && (g.Group != m.Group || c.runs(g.Group, controlpb.RoleProduce)) {

@@ -198,7 +198,7 @@ func (f *Failover) producers() []string {
 	if f.unseenShare != "" {
 		return []string{"only owners of share " + f.unseenShare + " can see which producers and partners have access"}
 	}
-	closed := f.names(func(m Failing) bool { return len(m.Writers) == 0 && !m.OpenToAll })
+	closed := f.names(func(m Failing) bool { return len(m.Writers) == 0 })
 	return append(lineIf(len(closed) > 0, "no producers have a grant for %s (isthmus grant create --access write)", words.Some(closed)), fewLines(f.Obstacles)...)
 }
 

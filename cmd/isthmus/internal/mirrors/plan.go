@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -52,9 +51,7 @@ type Plan struct {
 	mirrors       []planned
 	share         client.Share
 	newShare      bool
-	onlyJobsGroup bool                 // the share has no records yet, and other workers get it only if somebody has named it for them
-	enforces      bool                 // it makes the cluster's first grant, after which every group needs one
-	kept          []client.AccessGrant // what groups may do until the cluster's first grant
+	onlyJobsGroup bool // the share has no records yet, and other workers get it only if somebody has named it for them
 	grants        []client.AccessGrant
 	roles         []Role
 	patterns      []plannedPattern
@@ -101,7 +98,7 @@ func (order Order) check() (map[string][]string, error) {
 	return from, nil
 }
 
-// Prepare plans an order in this cluster. If the plan makes the cluster's first grant, c changes to one that enforces grants.
+// Prepare plans an order in this cluster.
 func (c *Cluster) Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 	from, err := order.check()
 	if err != nil {
@@ -147,13 +144,6 @@ func (c *Cluster) Prepare(ctx context.Context, o *cli.Operator, order Order) (*P
 		return nil, err
 	}
 	p.onlyJobsGroup = order.JobsGroup != "" && len(c.TopicsIn(p.share.Name)) == 0 && c.Rights.Admin
-	if c.enforcement.UntilFirstGrant && (len(p.grants) > 0 || order.Reader != "") {
-		lost, err := grants.WithoutGrants(ctx, o)
-		if err != nil {
-			return nil, err
-		}
-		p.keepAccess(c, lost)
-	}
 	if err := p.checkEncryption(ctx, o, c); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -53,7 +52,7 @@ func (p *Plan) planAccess(c *Cluster) error {
 	for _, group := range workers {
 		p.need(c, group, grants.Jobs, p.share.Name, "")
 	}
-	if len(workers) > 0 || c.needsNoGrant(p.share.Name) {
+	if len(workers) > 0 {
 		return nil
 	}
 	if slices.ContainsFunc(p.mirrors, func(m planned) bool { return !m.exists }) {
@@ -86,7 +85,7 @@ func (c *Cluster) workersOf(share string) (groups []string) {
 
 // CheckWorkers returns an error if the cluster has workers, and none of them gets a share. Nothing there would be merged or erased.
 func (c *Cluster) CheckWorkers(share string) error {
-	if len(c.workersOf(share)) > 0 || c.needsNoGrant(share) {
+	if len(c.workersOf(share)) > 0 {
 		return nil
 	}
 	var group string
@@ -124,10 +123,6 @@ func (p *Plan) needToCopy(c *Cluster, m planned) {
 	p.need(c, group, controlpb.RoleProduce, m.GetShare(), m.GetTopic())
 }
 
-func (c *Cluster) needsNoGrant(share string) bool {
-	return c.enforcement.Off && share == topic.DefaultShare
-}
-
 // fillsAlone reports whether all topics of a share are mirrors that a group copies.
 func (c *Cluster) fillsAlone(group, share string) bool {
 	for name, in := range c.shareOf {
@@ -140,15 +135,12 @@ func (c *Cluster) fillsAlone(group, share string) bool {
 
 // need plans a grant and its bucket role, unless the group has them.
 func (p *Plan) need(c *Cluster, group, access, share, name string) {
-	if c.needsNoGrant(share) {
-		return
-	}
 	covers := func(g client.AccessGrant) bool {
 		return g.Group == group && g.Access == access && c.gives(g, share) && reach.Covers(g, name) && !g.Unasked && !grants.HasEnded(g)
 	}
 	at := slices.IndexFunc(c.Grants, covers)
 	switch {
-	case slices.ContainsFunc(p.kept, covers) || slices.ContainsFunc(p.grants, covers):
+	case slices.ContainsFunc(p.grants, covers):
 	case at < 0:
 		p.grants = append(p.grants, p.named(c, client.AccessGrant{Group: group, Access: access, Share: share, Topic: name}))
 	case !slices.ContainsFunc(c.Grants, func(g client.AccessGrant) bool { return covers(g) && g.Until.IsZero() }):
@@ -189,35 +181,10 @@ func (p *Plan) named(c *Cluster, g client.AccessGrant) client.AccessGrant {
 		return x.Name == g.Name && x != g
 	}
 	g.Name = base
-	for n, all := 2, slices.Concat(c.Grants, c.Offers, p.kept, p.grants); slices.ContainsFunc(all, taken); n++ {
+	for n, all := 2, slices.Concat(c.Grants, c.Offers, p.grants); slices.ContainsFunc(all, taken); n++ {
 		g.Name = fmt.Sprintf("%s-%d", base, n)
 	}
 	return g
-}
-
-// keepAccess plans for the cluster's first grant, which would take the share default from the source's own producers.
-func (p *Plan) keepAccess(c *Cluster, lost []grants.LostAccess) {
-	for _, l := range lost {
-		switch {
-		case !c.runs(l.Group, l.Access):
-		case l.Group == p.order.Reader && l.Access != controlpb.RoleProduce:
-			p.note("group %s loses the access %s to the share default; this grants it: %s", l.Group, l.Access, l.Command)
-		default:
-			p.kept = append(p.kept, p.named(c, client.AccessGrant{Group: l.Group, Access: l.Access, Share: topic.DefaultShare, Create: l.Access == controlpb.RoleProduce}))
-		}
-	}
-	p.note("after the cluster's first grant every group needs one: running groups get grants for what they may do in the share default now, and others get none")
-	c.enforcement, p.enforces = client.Enforcement{}, true
-	c.Reach.Unenforced = false
-	p.needForPatterns(c)
-	for _, m := range p.mirrors {
-		p.needToCopy(c, m)
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.mirrors)) {
-		if s := c.mirrors[name]; s.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
-			p.needToCopy(c, existing(s, s.GetMirror().GetSettings()))
-		}
-	}
 }
 
 func existing(s *mirrorpb.Status, settings *mirrorpb.Settings) planned {

@@ -25,7 +25,7 @@ func (p *Plan) checkEncryption(ctx context.Context, o *cli.Operator, c *Cluster)
 }
 
 func (p *Plan) heldBack(config client.AccessConfig) error {
-	have := slices.Concat(config.Grants, p.kept)
+	have := config.Grants
 	reads := func(group, share, renewed string) bool {
 		return slices.ContainsFunc(have, func(g client.AccessGrant) bool {
 			givesRecords := g.Access == grants.Fetch || g.Access == grants.Jobs

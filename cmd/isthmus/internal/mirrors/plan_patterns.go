@@ -127,7 +127,7 @@ func (p *Plan) addPattern(c *Cluster, at, topics, group string) {
 func (p *Plan) needForPatterns(c *Cluster) {
 	for _, x := range p.patterns {
 		pattern := x.GetPattern()
-		if !pattern.GetCreates() || !p.order.NewTopics.Asked || c.needsNoGrant(pattern.GetShare()) {
+		if !pattern.GetCreates() || !p.order.NewTopics.Asked {
 			continue
 		}
 		prefix, _, _ := strings.Cut(strings.Replace(pattern.GetName(), "*", pattern.GetTopics(), 1), "*")
@@ -137,7 +137,7 @@ func (p *Plan) needForPatterns(c *Cluster) {
 		}
 		for _, access := range accesses {
 			want := client.AccessGrant{Group: group, Access: access, Share: pattern.GetShare(), Topic: prefix, Prefix: prefix != ""}
-			if !slices.ContainsFunc(slices.Concat(c.Grants, p.kept, p.grants), func(g client.AccessGrant) bool {
+			if !slices.ContainsFunc(slices.Concat(c.Grants, p.grants), func(g client.AccessGrant) bool {
 				return g.Group == group && g.Access == access && g.Share == want.Share && !g.Unasked && !grants.HasEnded(g) &&
 					(g.Topic == "" || (g.Prefix && strings.HasPrefix(prefix, g.Topic)))
 			}) {
@@ -178,9 +178,6 @@ func (p *Plan) addReaders(ctx context.Context, o *cli.Operator, c *Cluster) erro
 		return nil
 	}
 	named := strings.Join(readers, ", ")
-	if c.needsNoGrant(p.share.Name) {
-		named = "every group"
-	}
 	for i, x := range p.patterns {
 		if creates(x) {
 			// The group that copies has the records anyway. It becomes a reader when it makes a partner's copy, which must not stop the pattern.

@@ -18,7 +18,7 @@ func (c *Cluster) hasRecords(group, share, name string) bool {
 	_, granted := c.Reach.Longest(client.AccessGrant{Group: group, Share: share, Access: grants.Fetch, Topic: name})
 	w, atBucket := c.Reach.AtBucket(group, share)
 	usable := c.Reach.Obstacle(group, share, grants.Fetch) != reach.Closed
-	return (granted && usable) || c.needsNoGrant(share) || (atBucket && w.Command == "") // a role that has outlasted its grants is no reason to give more
+	return (granted && usable) || (atBucket && w.Command == "") // a role that has outlasted its grants is no reason to give more
 }
 
 // checkDefaults refuses to open records through a group or share that the user hasn't named. A note would come too late in scripts and
@@ -103,14 +103,8 @@ func (p *Plan) noteReaders(c *Cluster) {
 	if name := p.otherTopic(c); p.order.Reader != "" && name != "" {
 		p.note("the agents of group %s can also read the other topics of share %s, such as %s", p.order.Reader, p.share.Name, name)
 	}
-	if c.needsNoGrant(p.share.Name) {
-		p.note("access is not enforced, so every group can read mirrors in share %s (isthmus grant enforce changes that)", p.share.Name)
-	}
 	after := p.change(c.Reach.Facts).Map()
 	for _, m := range p.mirrors {
-		if c.needsNoGrant(m.sourceShare) {
-			p.note("access is not enforced, so every group can read the sources too (isthmus grant enforce changes that)")
-		}
 		for _, w := range after.Ways("", m.GetShare(), m.GetTopic()) {
 			source := slices.DeleteFunc(after.UnfilteredWays(w.Group, m.sourceShare, m.source()), func(x reach.Way) bool { return x.Mirrored })
 			switch both := len(source) > 0; {
@@ -126,8 +120,7 @@ func (p *Plan) noteReaders(c *Cluster) {
 
 // change returns the facts about access after the plan.
 func (p *Plan) change(f reach.Facts) reach.Facts {
-	put := slices.Concat(p.kept, p.grants)
-	f.Unenforced = f.Unenforced && !p.enforces
+	put := p.grants
 	for _, m := range p.mirrors {
 		if !m.exists {
 			f = f.WithMirror(mirrortext.Mirror{

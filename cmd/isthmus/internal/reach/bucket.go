@@ -91,7 +91,7 @@ func (m *Map) CheckPart(g client.AccessGrant) error {
 	}
 	_, isMirror := m.mirrors[g.Topic] // its share is meant for its readers
 	readsThere := func(x client.AccessGrant) bool { return useOf(x) == useOf(g) }
-	if isMirror || m.needsNoGrant(g.Share) || slices.ContainsFunc(m.Grants, readsThere) {
+	if isMirror || slices.ContainsFunc(m.Grants, readsThere) {
 		return nil
 	}
 	return fmt.Errorf("group %s would reach all topics of share %s, because this cluster can't encrypt yet. "+

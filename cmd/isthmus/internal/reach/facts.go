@@ -55,7 +55,7 @@ func From(config client.AccessConfig, mirrors []mirrortext.Mirror, now time.Time
 // OfReview returns the facts about a share at the time of its review.
 func OfReview(r client.Review) Facts {
 	f := Facts{Now: r.At}
-	f.Shares, f.Unenforced = []client.Share{{Name: r.Share, Bucket: r.Bucket, Roles: slices.Clone(r.OpenRoles)}}, r.Unenforced
+	f.Shares = []client.Share{{Name: r.Share, Bucket: r.Bucket, Roles: slices.Clone(r.OpenRoles)}}
 	if r.Encryption != nil {
 		f.Encrypts, f.Encryption = true, map[string]client.ShareEncryption{r.Share: *r.Encryption}
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // What a group reads by.
@@ -201,7 +200,7 @@ func (m *Map) WithReaders(all ...mirrortext.Mirror) []mirrortext.Mirror {
 // direct returns a group's ways to a topic itself. Those with a grant for the topic come first.
 func (m *Map) direct(group, share, name string) (all []Way) {
 	fetch, table := use{group: group, share: share, access: controlpb.RoleFetch}, use{group: group, share: share, access: controlpb.AccessTable}
-	if g, ok := m.Longest(client.AccessGrant{Group: group, Share: share, Access: fetch.access, Topic: name}); ok || m.needsNoGrant(share) {
+	if g, ok := m.Longest(client.AccessGrant{Group: group, Share: share, Access: fetch.access, Topic: name}); ok {
 		all = append(all, m.way(Agents, fetch, name, g))
 	}
 	if g, ok := m.Longest(client.AccessGrant{Group: group, Share: share, Access: table.access, Topic: name}); ok || m.outlasts(table) {
@@ -225,7 +224,7 @@ func (m *Map) AtBucket(group, share string) (Way, bool) {
 		case m.closed[u], access == controlpb.RoleFetch && m.Opens(group, share) == "":
 		case m.roles[u].ARN != "":
 			return m.way(Bucket, u, "", client.AccessGrant{}), true
-		case granted || m.needsNoGrant(share):
+		case granted:
 			return m.way(Bucket, u, "", g), true
 		}
 	}
@@ -274,15 +273,13 @@ func (m *Map) outlasts(u use) bool {
 	_, granted := m.last[u]
 	byWorkers := u.access == controlpb.AccessTable && strings.HasPrefix(role, "arn:")
 	lacksKeys := u.access == controlpb.RoleFetch && m.Encrypts && !slices.Contains(m.Encryption[u.share].PlainReaders, u.group)
-	return role != "" && !m.closed[u] && !granted && !byWorkers && !lacksKeys && !m.needsNoGrant(u.share)
+	return role != "" && !m.closed[u] && !granted && !byWorkers && !lacksKeys
 }
 
-func (m *Map) needsNoGrant(share string) bool { return m.Unenforced && share == topic.DefaultShare }
-
-// Revoked returns when a group was revoked. That no longer counts once the group has a grant again, or while it needs none.
+// Revoked returns when a group was revoked. That no longer counts once the group has a grant again.
 func (m *Map) Revoked(group string) (at time.Time, revoked bool) {
 	i := slices.IndexFunc(m.Revocations, func(r client.Revocation) bool { return r.Group == group })
-	if i < 0 || m.Revocations[i].Lifted || m.Unenforced || slices.ContainsFunc(m.Grants, func(g client.AccessGrant) bool { return g.Group == group }) {
+	if i < 0 || m.Revocations[i].Lifted || slices.ContainsFunc(m.Grants, func(g client.AccessGrant) bool { return g.Group == group }) {
 		return at, false
 	}
 	return m.Revocations[i].At, true

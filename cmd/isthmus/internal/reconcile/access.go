@@ -13,7 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 const gains, loses = reach.Gains, reach.Loses
@@ -63,7 +62,6 @@ func (p *Plan) factsOf(w world) reach.Facts {
 			f.Grants = append(f.Grants, g.Grant.Grant())
 		}
 	}
-	f.Unenforced = f.Unenforced && (len(f.Grants) == 0 || !p.cluster.enforcement.UntilFirstGrant)
 	for _, g := range p.cluster.access.Grants {
 		if original, stays := w[id{grantKind, g.CopyOf}].(*grant); stays {
 			g.Until = original.Until.Time
@@ -120,9 +118,6 @@ func (p *Plan) compareOpenness(after world) {
 	binds := slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.stage() == adminBindings })
 	if p.cluster.access.Open && binds {
 		p.report("everybody without a binding", loses, "log in as an operator or an agent")
-	}
-	if e := p.cluster.enforcement; e.Off && (binds || (e.UntilFirstGrant && len(allOf[*grant](after)) > 0)) {
-		p.report("every group without a grant", loses, "read and write all topics of %s", topic.DefaultShare)
 	}
 }
 

@@ -24,14 +24,13 @@ type Cluster struct {
 	facts       *controlpb.FileFactsResponse
 	access      client.AccessConfig
 	reach       reach.Facts
-	enforcement client.Enforcement
 	agentGroups []string // that have running agents
 	listeners   []client.GroupListener
 	rules       map[string]client.ClientRules // by group
 	offers      map[string]*grant
 	belongings  map[string]string // by group: something that no file can name, and that would go with the group
 	terraforms  map[id]bool       // see ownedBy
-	granted map[id]bool // the roles that grants need; see isDerived
+	granted     map[id]bool       // the roles that grants need; see isDerived
 	registry    registry
 	mirrors     knownMirrors
 	topics      map[string]topic.Topic
@@ -102,10 +101,7 @@ func (x *Cluster) readShares(ctx context.Context, c *client.Client) (err error) 
 			x.offers[g.Name] = &grant{clusterfile.GrantOf(g)}
 		}
 	}
-	if x.access.Open {
-		x.enforcement, err = c.Enforcement(ctx)
-	}
-	return err
+	return nil
 }
 
 func (x *Cluster) readTopics(ctx context.Context, c *client.Client) error {

@@ -67,7 +67,7 @@ func (p *Plan) changeFacts(f reach.Facts, after world) reach.Facts {
 	f.Grants, f.Offers = replaced(f.Grants, next.Grants, changesGrant), replaced(f.Offers, p.offers, changesGrant)
 	f.Mirrors = replaced(f.Mirrors, next.Mirrors, func(m mirrortext.Mirror) bool { return changed[id{topicKind, m.Topic}] })
 	f.Bindings = replaced(f.Bindings, bound, func(b client.Binding) bool { return changed[id{bindingKind, b.Name}] })
-	f.Open, f.Unenforced = f.Open && len(bound) == 0, next.Unenforced && len(bound) == 0
+	f.Open = f.Open && len(bound) == 0
 	return f
 }
 

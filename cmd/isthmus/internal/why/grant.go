@@ -18,9 +18,6 @@ func (in *inquiry) grant() Check {
 	case found:
 		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s expires on %s.", g.Name, words.LastDay(g.Until))}
 	}
-	if in.access.Allowed && in.known.Unenforced {
-		return Check{Result: Yes, Title: "It needs no grant", Text: "This cluster doesn't enforce grants yet."}
-	}
 	for _, g := range in.known.Offers {
 		if in.concerns(g) && reach.Covers(g, in.Topic) && !reach.Ended(g, in.known.Now) {
 			c := Check{

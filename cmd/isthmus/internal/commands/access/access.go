@@ -343,7 +343,4 @@ func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w *reach.
 	}
 	o.NoteTexts(notes)
 	noteOwnCredentials(o, r, q.Group, w)
-	if w.Open {
-		grants.NoteUnenforced(o)
-	}
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
@@ -50,8 +49,6 @@ func listPartners(ctx context.Context, o *cli.Operator, group string) error {
 			open = append(open, a.OpenRole(w))
 		}
 	}
-	if fmt.Fprint(o.Err, overview.Join(open[:min(len(open), cli.MaxNotes)])); r.Open() {
-		grants.NoteUnenforced(o)
-	}
+	fmt.Fprint(o.Err, overview.Join(open[:min(len(open), cli.MaxNotes)]))
 	return err
 }

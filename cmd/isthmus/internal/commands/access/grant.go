@@ -46,7 +46,7 @@ func newGrant() *cobra.Command {
 		"  isthmus grant create --group analytics --access read --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), newGrantList(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
 		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and for tables a note says when query engines do", "analytics-fetch-orders"),
-		restore, newGrantEnforce())
+		restore)
 }
 
 func restoreGrant(ctx context.Context, o *cli.Operator, cmd *cobra.Command, name string) error {

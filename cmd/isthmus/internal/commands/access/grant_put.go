@@ -3,7 +3,6 @@ package access
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -124,21 +123,15 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 func putGrants(o *cli.Operator, w client.AccessConfig, all []client.AccessGrant, done func(old, g client.AccessGrant) error) error {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()
-	var stored []client.AccessGrant
+	have, stored := grants.ByName(w), all[:0:0]
 	var refused error
-	err := grants.Putting(ctx, o, w, func() error {
-		if stored, refused = grants.Put(ctx, o, all, w.Open && len(w.Grants) == 0); len(stored) == 0 {
-			return refused
+	for _, g := range all {
+		if refused = o.Client.PutGrant(ctx, g); refused != nil {
+			break
 		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	have := grants.ByName(w)
-	for _, g := range stored {
+		stored = append(stored, g)
 		if err := done(have[g.Name], noteOffers(ctx, o, g)[0]); err != nil {
-			return errors.Join(err, refused)
+			return err
 		}
 	}
 	noteUnbound(ctx, o, stored)

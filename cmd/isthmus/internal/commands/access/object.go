@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -63,9 +62,6 @@ func (n object[T]) absent(w client.AccessConfig, name string) error {
 
 // done prints the result of a command.
 func (n object[T]) done(o *cli.Operator, did string, x T) error {
-	if _, binding := any(x).(client.Binding); !binding { // a binding closes an open cluster, which may have locked this caller out
-		defer grants.NoteUnenforced(o)
-	}
 	return o.Print(x, "", [][]any{{did + " " + n.what + " " + n.name(x)}})
 }
 
@@ -76,9 +72,6 @@ func (n object[T]) listCommand(filters ...cli.Filter[T]) *cobra.Command {
 		w, err := n.config(ctx, o)
 		if err != nil {
 			return err
-		}
-		if w.Open {
-			defer grants.NoteUnenforced(o)
 		}
 		all, err := narrow(ctx, o, n.all(w))
 		if err != nil {
@@ -110,7 +103,6 @@ func (n object[T]) describeCommand(example string) *cobra.Command {
 		if n.more != nil {
 			rows = append(rows, n.more(w, x)...)
 		}
-		defer grants.NoteUnenforced(o)
 		return o.Print(x, "", rows)
 	})
 }

@@ -88,9 +88,6 @@ and iam:DeleteRolePolicy in the bucket's account.`,
 		if err != nil {
 			return err
 		}
-		if w.Open {
-			defer grants.NoteUnenforced(o)
-		}
 		if !o.Verbose {
 			o.ShowsAccessItself()
 		}
@@ -134,8 +131,8 @@ func (c *revokeCommand) parseAccesses() error {
 
 // revoke takes all of a group's access, or one kind of it. It closes the roles itself, because that must not depend on any further reading.
 func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.AccessConfig, group, access string) error {
-	if w.Open && w.Unenforced {
-		return errors.New("nothing was revoked: this cluster has no bindings and doesn't enforce grants, so the group's agents would go on working. isthmus grant enforce ends that")
+	if w.Unenforced {
+		return errors.New("nothing was revoked: this cluster has no bindings and doesn't enforce grants, so the group's agents would go on working. Upgrade all control nodes first")
 	}
 	r, incomplete := revocation.Plan(w, group, access)
 	known, err := o.Groups(ctx, w)

@@ -262,9 +262,6 @@ func newShareList() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if w.Open {
-			defer grants.NoteUnenforced(o)
-		}
 		all, rows := make([]shownShare, len(w.Shares)), make([][]any, len(w.Shares))
 		for i, s := range w.Shares {
 			all[i] = shownShare{Share: s, Encryption: w.Encryption[s.Name]}
@@ -289,7 +286,6 @@ func newShareDescribe() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		defer grants.NoteUnenforced(o)
 		e := w.Encryption[s.Name]
 		return o.Print(shownShare{s, e, l}, "", slices.Concat(shareObject.lines(s), [][]any{{"encrypted", describeEncryption(e)}}, shares.ListingLines(l)))
 	})

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
-	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
@@ -24,7 +23,7 @@ type region struct {
 func startRegion(t *testing.T, sources ...string) region {
 	t.Helper()
 	c, err := local.Start(t.Context(), local.Options{
-		Dir: t.TempDir(), Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler), Control: func(*node.Config, *node.Deps) {},
+		Dir: t.TempDir(), Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler), Control: trustAgents,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,6 @@ import (
 	"github.com/creack/pty"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
-	"github.com/isthmusdata/isthmus/control/node"
 )
 
 func TestMonthsAreNotTakenForMinutes(t *testing.T) {
@@ -86,7 +85,7 @@ func TestAChangeThatDeletesRecordsCountsAndAsks(t *testing.T) {
 		}
 	}
 	c, err := local.Start(t.Context(), local.Options{
-		Dir: t.TempDir(), Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler), Control: func(*node.Config, *node.Deps) {},
+		Dir: t.TempDir(), Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler), Control: trustAgents,
 	})
 	must(err)
 	t.Cleanup(func() { must(c.Stop(context.Background())) })

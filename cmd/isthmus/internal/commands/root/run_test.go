@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"github.com/isthmusdata/isthmus/control/node"
 	"os"
 	"strings"
 	"sync"
@@ -90,3 +91,5 @@ func refusal(t *testing.T, wantCode int, args []string, words ...string) {
 		}
 	}
 }
+
+func trustAgents(c *node.Config, _ *node.Deps) { c.TrustAgents = true }

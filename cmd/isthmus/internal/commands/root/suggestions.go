@@ -22,7 +22,7 @@ var synonyms = map[string]string{
 	"tables": "table", "iceberg": "table", "sql": "table", "transactions": "transaction", "txn": "transaction", "txns": "transaction",
 	"search": "find", "catalogue": "find", "requests": "request", "ask": "request create", "approve": "request approve", "renew": "request renew", "review": "access review",
 	"ui": "console", "web": "console", "dashboard": "console", "me": "whoami", "rights": "whoami",
-	"who": "access", "permissions": "access", "enforce": "grant enforce", "unshare": "revoke",
+	"who": "access", "permissions": "access", "unshare": "revoke",
 	"acls": "acl", "quotas": "quota", "authorizer": "acl mode", "permission": "grant", "users": "user", "sasl": "user", "scram": "user", "password": "user password", "identity": "binding", "explain": "why",
 	"write": "produce", "read": "consume", "fetch": "consume", "tail": "consume", "perf": "bench", "benchmark": "bench",
 	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "price": "cost", "logs": "audit",

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
-	"github.com/isthmusdata/isthmus/control/node"
 )
 
 // mirroredOrders is a control plane without agents that copy or work, so mirrors and tables stand still.
@@ -23,7 +22,7 @@ type mirroredOrders struct {
 // startMirroredOrders gives the topic orders the mirrors whole, filtered, stopped and deleted, and each of them a mirror NAME2.
 func startMirroredOrders(t *testing.T, config string) mirroredOrders {
 	c, err := local.Start(t.Context(), local.Options{
-		Dir: t.TempDir(), Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler), Control: func(*node.Config, *node.Deps) {},
+		Dir: t.TempDir(), Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler), Control: trustAgents,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // wouldGet is what a suspended group gets when it is resumed, or what people get.
@@ -47,9 +46,6 @@ func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC
 
 func groupWouldGet(m *reach.Map, group string) wouldGet {
 	x, shares := wouldGet{Group: group}, map[string]bool{"": true}
-	if m.Unenforced {
-		x.Grants, shares[topic.DefaultShare] = []string{"use all of share " + topic.DefaultShare + ", which needs no grant"}, true
-	}
 	for _, g := range slices.Concat(m.Grants, m.Offers) {
 		if g.Group == group && !reach.Ended(g, m.Now) {
 			x.Grants, shares[g.Share] = append(x.Grants, reach.Allows(g)+reach.Until(g.Until)+filtersOf(m, g)), true

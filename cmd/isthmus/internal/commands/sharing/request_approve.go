@@ -94,7 +94,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 		}
 		fallthrough
 	default:
-		r, err = approveFirst(o, decision)
+		r, err = approve(o, decision)
 	}
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (a *approval) approveMirror(cmd *cobra.Command, o *cli.Operator, r client.R
 	w.Give = func(g client.AccessGrant) (err error) {
 		decision.Mirror, decision.MirrorShare = g.Topic, g.Share
 		decision.Answer = strings.TrimSpace(fmt.Sprintf("Read %s: it is a mirror of %s, with the same offsets. %s", g.Topic, of, a.note))
-		r, err = approveFirst(o, decision)
+		r, err = approve(o, decision)
 		return err
 	}
 	lines, mirror := sharingtext.ForOwner(r), a.instead.ForMirror(grantOf(r))
@@ -194,18 +194,6 @@ func checkAsked(ctx context.Context, o *cli.Operator, r client.Request) error {
 	}
 	_, err := grants.LookWrong(ctx, o, asked) // the command asks in any case
 	return err
-}
-
-// approveFirst is approve, with a note if that makes the first grant of a cluster, which takes access from other groups.
-func approveFirst(o *cli.Operator, a client.Approval) (r client.Request, err error) {
-	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
-	defer cancel()
-	before, err := o.Client.AccessConfig(ctx)
-	if err != nil {
-		return r, err
-	}
-	err = grants.Putting(ctx, o, before, func() (err error) { r, err = approve(o, a); return err })
-	return r, err
 }
 
 // approve sends an approval and returns the request afterwards. It has its own timeout, because a question may have come before it.

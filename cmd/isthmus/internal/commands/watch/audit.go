@@ -83,7 +83,6 @@ Each event is a sentence, with what people typed in quotation marks. --output js
 		if err := printAudit(o, q, most, asCSV); err != nil {
 			return err
 		}
-		grants.NoteUnenforced(o)
 		return nil
 	})
 }

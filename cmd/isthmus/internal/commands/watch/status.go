@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -54,9 +53,6 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 		r.Judge(maxLag)
 		if err := printStatus(o, r); err != nil {
 			return err
-		}
-		if r.Open() {
-			grants.NoteUnenforced(o)
 		}
 		switch {
 		case r.State == overview.OK, r.State == overview.Warning && !strict:
