@@ -180,6 +180,7 @@ var rules = map[string][]rule{
 		{"{topics} until {time}", "{1} until {2}", ""},
 		{"{topics}, and create topics", "{1}, and to create such topics", ""},
 		{"all of share {name}", "all topics in the share {1}", ""},
+		{"all of share *", "all topics in all shares", ""},
 		{"topics {name}* of share {name}", "{1}* in the share {2}", ""},
 		{"topics * of share {name}", "all topics in the share {1}", ""},
 		{"topic {name} of share {name}", "{1} in the share {2}", ""},

@@ -20,7 +20,7 @@ type slot struct {
 }
 
 const (
-	aName = `[\w.-]+`
+	aName = `[\w.@-]+`
 	aTime = `\d+-\d\d-\d\dT\d\d:\d\d:\d\dZ`
 	// The free text that can follow the terms of a grant begins with a colon.
 	someTerms = `[\w.*, -]+?(?: until ` + aTime + `)?`
