@@ -40,7 +40,7 @@ func (p *Plan) planAccess(c *Cluster) error {
 		group := m.GetSettings().GetGroup()
 		p.needToCopy(c, m)
 		// Its clients may read what the group has copied, unless that would open anything else to its agents.
-		if !m.exists && p.order.Reader == "" && c.runs(group, grants.Fetch) && c.fillsAlone(group, p.share.Name) {
+		if !m.exists && p.order.Reader == "" && c.Runs(group, grants.Fetch) && c.fillsAlone(group, p.share.Name) {
 			p.need(c, group, grants.Fetch, p.share.Name, m.GetTopic())
 		}
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -32,7 +31,7 @@ func placeGrants(ctx context.Context, o *cli.Operator, w client.AccessConfig, al
 		case len(w.Shares) > 1:
 			o.Note("the grant works only if topic %s will be in share %s: --share names another", g.Topic, otherwise)
 		}
-		if _, err := shareObject.find(ctx, o, w, all[i].Share); err != nil {
+		if _, err := shareObject.find(ctx, o, w, all[i].Share); err != nil && all[i].Share != controlpb.AllShares {
 			return err
 		}
 	}
@@ -75,24 +74,6 @@ func nameGrants(w client.AccessConfig, all []client.AccessGrant, args []string) 
 			return fmt.Errorf("%w%s", err, hint)
 		}
 		have[g.Name] = *g
-	}
-	return nil
-}
-
-// checkParts refuses grants for a part of a share that would open all of it.
-func checkParts(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) error {
-	if w.Encrypts {
-		return nil
-	}
-	facts, err := reach.Read(ctx, o.Client)
-	if err != nil {
-		return err
-	}
-	known := facts.Map()
-	for _, g := range all {
-		if err := known.CheckPart(g); err != nil {
-			return err
-		}
 	}
 	return nil
 }
