@@ -1,8 +1,8 @@
 package reconcile
 
 import (
-	"maps"
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -16,7 +16,7 @@ import (
 type partsIndex struct {
 	forTopic map[[3]string][]id // the grants, by group, access and topic
 	ofShare  map[string][]id    // its roles, and the grants to maintain it
-	joined map[string][]id // by group: the bindings that isthmus join has made
+	joined   map[string][]id    // by group: the bindings that isthmus join has made
 }
 
 func (c *Cluster) indexParts(w client.AccessConfig) partsIndex {
@@ -54,6 +54,9 @@ func isAsJoined(b client.Binding) bool {
 func (x partsIndex) of(t partners.Topic) []id {
 	g, m := t.Grant, t.Mirror
 	all := append([]id{{grantKind, g.Name}, {groupKind, g.Group}, roleID(g.Share, g.Group, g.Access)}, x.joined[g.Group]...)
+	if t.IsCopy() && g.Access == grants.Table {
+		return append(all, id{tableKind, m.Topic})
+	}
 	if !t.IsCopy() || g.Access != grants.Fetch {
 		return all
 	}

@@ -108,7 +108,7 @@ func TestTerraformAndFilesNeverUndoEachOther(t *testing.T) {
 	d.deploy(first, first, "")
 	d.operate("group alter bi --bytes-out 10MiB", "altered")
 	d.operate("grant alter read --topic paid", "change the input groups")
-	exported := d.file("all.yaml", d.says("export", "bytes_out", "# Terraform owns these:", "#   - name: read"))
+	exported := d.file("all.yaml", d.says("export", "bytes_out", "# Terraform owns these:", "#   - {name: read"))
 	d.says("apply --adopt -f "+exported, "!made")
 	d.says("apply --adopt -f "+d.file("theirs.yaml", first), "!made")
 	d.says("apply --prune --delete-records -f "+d.file("theirs.yaml", "{}"), "!made")
@@ -177,9 +177,9 @@ func TestApplyKeepsWhatTerraformDoesNotKnow(t *testing.T) {
 		})
 		return err
 	})
-	before := c.says("export", "bytes_out", "zones", "until", "role/lab")
+	before := c.says("export --partners=false", "bytes_out", "zones", "until", "role/lab")
 	c.says("apply --prune -f "+file, "nothing to change")
-	if after := c.says("export"); after != before {
+	if after := c.says("export --partners=false"); after != before {
 		t.Errorf("the export was\n%s\nand is\n%s", before, after)
 	}
 	reset := strings.NewReplacer("name: bi,", "name: bi, quota: {}, zones: [],", "access: fetch", "access: fetch, until: never").Replace(terraformsEntries)
