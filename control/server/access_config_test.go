@@ -128,7 +128,7 @@ func (w *secured) at(name string) topic.Partition { return topic.Partition{Topic
 // in returns a commit of one record in a share.
 func (w *secured) in(share string, sequence uint64, name string) *segment.Commit {
 	c := w.prod.commit(sequence, w.at(name), 1)
-	c.Share = share
+	c.Share, c.Secret = share, objectSecret
 	return c
 }
 

@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -265,7 +266,7 @@ func TestOwnerDecidesAboutOneShare(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if after, err := w.op.AccessConfig(ctx); err != nil || fmt.Sprint(after) != fmt.Sprint(before) {
+	if after, err := w.op.AccessConfig(ctx); err != nil || !reflect.DeepEqual(after, before) {
 		t.Errorf("%v\n%v\n%v", err, before, after)
 	}
 	must(t,

@@ -32,6 +32,8 @@ func TestSentences(t *testing.T) {
 		{"change", "restore grant g", "restored the grant g as Terraform names it"},
 		{"change", "restore binding b", "restored the binding b as Terraform names it"},
 		{"change", "restore group lab", "ended the revocation of lab"},
+		{"change", "encrypt share s", "switched the share s to encryption, which shuts older agents out"},
+		{"change", "get the keys of the records in share s", "got the keys of the records in the share s"},
 		{"change", "resume group lab", "let lab in again after a restore"},
 		{"change", "resume people", "let people in again after a restore"},
 		{"change", "restore role fetch of group lab", "ended the revocation of the role fetch of lab"},
@@ -190,7 +192,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 97
+	const known = 99
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {
