@@ -79,7 +79,8 @@ func (p *Plan) closeRole(u roleUse) error {
 	// A role to read that opens nothing is only tidied up, so a command that can't close it has nothing left to do.
 	_, cannotClose := revocation.Plan(p.next.AccessConfig, group, u.access, u.share)
 	harmless := u.access == grants.Fetch && p.next.Reach.Encrypts && p.next.Reach.Opens(group, u.share) == ""
-	if harmless && (cannotClose != nil || !p.Cloud.Acts(p.O)) {
+	closes := func() bool { return cannotClose == nil && p.Cloud.Acts(p.O) }
+	if harmless && !closes() {
 		return nil
 	}
 	// Ending access goes as far as it can. A plan that gives a filter must be able to keep its promise.
