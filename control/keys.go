@@ -90,16 +90,16 @@ func (r Reach) Plan(p segment.PartitionPlan) segment.PartitionPlan {
 	return p
 }
 
-// Found removes the location from the result of a search by time, unless the caller may get it.
+// Found refuses the result of a search by time, unless the caller may get its location. Without that, the offset would be too early.
 func (r Reach) Found(f segment.OffsetFound) segment.OffsetFound {
+	refusal := segment.OffsetFound{Code: kafka.TopicAuthorizationFailed, Offset: topic.NoOffset, Timestamp: -1}
 	switch {
 	case f.In == nil || r.Names(f.In):
+		return f
 	case r.Allowed:
-		return segment.OffsetFound{Code: NotYetEncrypted, Offset: topic.NoOffset, Timestamp: -1}
-	default:
-		f.In = nil
+		refusal.Code = NotYetEncrypted
 	}
-	return f
+	return refusal
 }
 
 // Event returns a change of a partition as the caller may get it. In place of locations that it may not get, it has to plan again.

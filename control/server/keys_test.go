@@ -96,6 +96,9 @@ func TestI20OnlyAnAgentThatMayReadGetsAKey(t *testing.T) {
 		if planned, searched := keyIn(firstOf(plans[0].Locations)), keyIn(found[0].In); planned != c.want || searched != c.want {
 			t.Errorf("%s gets %s with a plan and %s with a search by time, want %s", name, planned, searched, c.want)
 		}
+		if found[0].In == nil && found[0].Code == 0 {
+			t.Errorf("%s gets the offset %d, which it would take for exact", name, found[0].Offset)
+		}
 	}
 }
 

@@ -45,8 +45,8 @@ var keyMutants = []Mutant{
 	{
 		Name: "answer a search by time with a location", Breaks: "I20: a group that only writes gets no location",
 		File: "control/keys.go", In: "Reach.Found", Seeds: 20,
-		Old: "f.In = nil",
-		New: "if !$on { f.In = nil }",
+		Old: "f.In == nil || r.Names(f.In)",
+		New: "f.In == nil || r.Names(f.In) || $on && !r.Allowed",
 	},
 	{
 		Name: "send a watch's events unchecked", Breaks: "I20: no event overtakes the end of a grant",
