@@ -24,7 +24,6 @@ type Cluster struct {
 	facts       *controlpb.FileFactsResponse
 	access      client.AccessConfig
 	reach       reach.Facts
-	enforcement client.Enforcement
 	agentGroups []string // that have running agents
 	listeners   []client.GroupListener
 	rules       map[string]client.ClientRules // by group
@@ -102,10 +101,7 @@ func (x *Cluster) readShares(ctx context.Context, c *client.Client) (err error) 
 			x.offers[g.Name] = &grant{clusterfile.GrantOf(g)}
 		}
 	}
-	if x.access.Open {
-		x.enforcement, err = c.Enforcement(ctx)
-	}
-	return err
+	return nil
 }
 
 func (x *Cluster) readTopics(ctx context.Context, c *client.Client) error {

@@ -28,7 +28,7 @@ import (
 // inviteFlags holds the flags of an invitation.
 type inviteFlags struct {
 	grants.Flags
-	server serverFlags
+	server                     serverFlags
 	name, account, accountName string
 	addresses                  []string
 	accesses                   []string
