@@ -92,6 +92,7 @@ func TestAFilterIsTheOnlyWayToItsSource(t *testing.T) {
 			b.refused(wide, "acme")
 
 			b.ok(taking("filter"))
+			b.ok(mirrorDeletion("other")) // or a grant for its share would be a filter too
 			b.ok(wide)
 			b.refused(acmeGets("filter", toRead, "acme", "ids"), "acme")
 			b.refused(acmeGets("filter", toQuery, "acme", "ids"), "acme")
@@ -143,9 +144,10 @@ func TestNoChangeOfAMirrorBypassesAFilter(t *testing.T) {
 	b.refused(&controlpb.RestoreTopicCommand{Id: id, Name: "later"}, "acme has a filter")
 	b.ok(&controlpb.RestoreTopicCommand{Id: id})
 
-	b.ok(acmeGets("copy", toRead, "more", "copy", "filter"))
+	b.ok(b.creation("whole", "orders", "more"))
+	b.ok(acmeGets("whole", toRead, "more", "whole", "filter"))
 	b.ok(acmeGets("source", toRead, "default", "orders"))
-	b.refused(b.change(&controlpb.AlterMirror{Topic: "copy", Settings: filteredSettings(), Trim: true}), "could bypass the filter of copy")
+	b.refused(b.change(&controlpb.AlterMirror{Topic: "whole", Settings: filteredSettings(), Trim: true}), "could bypass the filter of whole")
 	b.refused(b.withIDs("later", "orders", "more"), "could bypass the filter of later")
 }
 

@@ -173,8 +173,8 @@ func sortedWays(ways map[way]int64) []way {
 // The refusal names only topics of the share that the change is about, because its author may not see others.
 func checkBypass(group, share string, f Family, before, after bypass) base.Status {
 	for _, w := range sortedWays(after.ways) {
-		wasOwn := before.has(w.topic) && w.access != controlpb.RoleJobs
-		if _, known := before.ways[w]; after.ways[w] <= before.ways[w] || (wasOwn && !known) {
+		staysOwn := before.has(w.topic) && after.has(w.topic) && w.access != controlpb.RoleJobs
+		if _, known := before.ways[w]; after.ways[w] <= before.ways[w] || (staysOwn && !known) {
 			continue
 		}
 		switch t := f.member(w.topic); {
