@@ -41,7 +41,7 @@ func siteWith(t *testing.T, schema *controlpb.TopicSchemas) *site {
 
 var orders = schemaOf("id", "integer", "tenant", "string", "customer", "object", "customer.id", "string", "customer.email", "string")
 
-// filtering has an address for each form that creates a mirror.
+// filtering has an address for each form that creates a mirror. Only the first asks what passes: the others show a plan.
 var filtering = []string{
 	link("/do/mirror", "from", topicName(0), "share", "us"),
 	link("/do/invite", "group", "lab", "account", "555555555555", "topic", topicName(0)),
@@ -67,7 +67,13 @@ func TestAFilterRunsOnceItIsConfirmed(t *testing.T) {
 	s := siteWith(t, orders)
 	const choice = "&keep=id&keep=+items.*+,,@header.trace&hash=@key&hash=customer.id&where=tenant%3Dacme%0D%0A%0D%0A+region+in+eu,uk+"
 	const want = "--format|registry|--where|tenant=acme|--where|region in eu,uk|--keep|id,items.*,@header.trace|--hash|@key,customer.id"
-	for i, form := range filtering {
+	for _, form := range filtering[1:] {
+		s.ran = nil
+		if s.post("admin", form+choice); !strings.Contains(strings.Join(slices.Concat(s.ran...), "|"), "--mirror|"+want) {
+			t.Errorf("%.12s ran %q", form, s.ran)
+		}
+	}
+	for _, form := range filtering[:1] {
 		s.has("admin", form, `aria-label="Keep customer.email">`, `aria-label="Hash @key">`, `!"Keep customer"`, "!--format")
 		answered, body := s.confirmed(form + choice)
 		for _, text := range []string{
@@ -87,7 +93,7 @@ func TestAFilterRunsOnceItIsConfirmed(t *testing.T) {
 		s.ran = nil
 		_, body = s.post("admin", answered)
 		ran := slices.Concat(s.ran...)
-		if !strings.Contains(strings.Join(ran, "|"), want) || slices.Contains(ran, "--mirror") != (i > 0) || !strings.Contains(body, "Hashed: @key") {
+		if !strings.Contains(strings.Join(ran, "|"), want) || slices.Contains(ran, "--mirror") || !strings.Contains(body, "Hashed: @key") {
 			t.Errorf("%.12s ran %q, or its result doesn't say what passes", form, ran)
 		}
 	}
@@ -95,7 +101,7 @@ func TestAFilterRunsOnceItIsConfirmed(t *testing.T) {
 
 func TestTheRestBecomesTicksBeforeItIsConfirmed(t *testing.T) {
 	s := siteWith(t, orders)
-	for _, form := range filtering {
+	for _, form := range filtering[:1] {
 		answered, body := s.confirmed(form + "&drop=customer.email&hash=tenant&keep=@header.trace")
 		if !strings.Contains(body, "Kept: id, customer.id, @header.trace") || !strings.Contains(body, `name="drop" value=""`) {
 			t.Errorf("%.12s shows no list, or still asks for the rest:\n%s", form, body)
@@ -138,7 +144,7 @@ func TestAnUnfinishedFilterRunsNothing(t *testing.T) {
 	}
 	s.has("admin", "/", "/do/approve?filter=on&number=", "!Keep customer")
 	s.has("admin", filtering[1]+"&filter=on", "--mirror --format registry --keep FIELDS")
-	if _, body := s.confirmed(filtering[1] + "&whole=on&where=tenant%3Dacme"); !strings.Contains(body, "They pass whole") || strings.Contains(body, "--keep") {
+	if _, body := s.confirmed(filtering[0] + "&whole=on&where=tenant%3Dacme"); !strings.Contains(body, "They pass whole") || strings.Contains(body, "--keep") {
 		t.Error("the form doesn't say that whole records pass")
 	}
 }

@@ -62,7 +62,7 @@ func TestPagesAboutAGuestAdviseNothingOfAccounts(t *testing.T) {
 func TestAGuestsPasswordIsShownOnce(t *testing.T) {
 	const password = "correct-horse"
 	values := "address          " + guestAddress + "\nsecurity         SASL_SSL, SCRAM-SHA-512\nuser             acme\npassword         " +
-		password + "\nconsumer groups  begin with acme-\n"
+		password + "\ntopics           orders\nconsumer groups  begin with acme-\n"
 	s, w := newGuestsShop(t)
 	var log bytes.Buffer
 	var out Output

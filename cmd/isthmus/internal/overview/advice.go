@@ -84,8 +84,8 @@ func (a Adviser) passesFilter(g client.AccessGrant) bool {
 		if m.Filter == nil || m.SourceShare == "" || m.Group == g.Group || !slices.Contains(ever.Readers(m.Share, m.Topic), g.Group) {
 			continue
 		}
-		around := func(w reach.Way) bool { return w.Grant != "" }
-		if slices.ContainsFunc(alone.UnfilteredWays(g.Group, m.SourceShare, m.Source), around) {
+		around := func(w reach.Way) bool { return w.Grant != "" && !slices.Contains(w.Filters, m.Filter) }
+		if slices.ContainsFunc(alone.Ways(g.Group, m.SourceShare, m.Source), around) {
 			return true
 		}
 	}
