@@ -142,7 +142,7 @@ func (k *Keeper) noteTables(c *cluster, u Use, hash string) {
 		return
 	}
 	role.Tables = hash
-	if err := k.within(func(ctx context.Context) error { return k.o.Client.PutBucketRole(ctx, u.Share, role) }); err != nil {
+	if err := k.o.Within(func(ctx context.Context) error { return k.o.Client.PutBucketRole(ctx, u.Share, role) }); err != nil {
 		k.o.Note("cannot note the state of %s: %v", u, err)
 	}
 }
@@ -164,7 +164,7 @@ func (k *Keeper) flagsFor(c *cluster, t task) *setup.Flags {
 // put creates, rewrites or prints a role, and names it in the share.
 func (k *Keeper) put(c *cluster, t task) error {
 	var facts client.BucketRoleFacts
-	err := k.within(func(ctx context.Context) (err error) {
+	err := k.o.Within(func(ctx context.Context) (err error) {
 		facts, err = k.o.Client.BucketRoleFacts(ctx, t.Share, t.Group, t.Access)
 		return err
 	})
@@ -200,7 +200,7 @@ func (k *Keeper) put(c *cluster, t task) error {
 	}
 	if result.Role = cmp.Or(role.ARN, have); role.Group != "" && role != facts.Role() {
 		result.Role = role.ARN
-		err = k.within(func(ctx context.Context) error { return k.o.Client.PutBucketRole(ctx, t.Share, role) })
+		err = k.o.Within(func(ctx context.Context) error { return k.o.Client.PutBucketRole(ctx, t.Share, role) })
 	}
 	if k.results[t.Use] = result; err != nil && result.Created {
 		return errors.Join(err, k.Orphan(t.Share, role))
@@ -286,7 +286,7 @@ func (k *Keeper) Orphan(share string, role client.ShareRole) error {
 		return nil
 	}
 	all := c.WithRole(share, role).Shares
-	if err := k.within(func(ctx context.Context) error { return k.o.Client.PutShare(ctx, all[len(all)-1]) }); err != nil {
+	if err := k.o.Within(func(ctx context.Context) error { return k.o.Client.PutShare(ctx, all[len(all)-1]) }); err != nil {
 		return fmt.Errorf("%s may be open without a grant: %w", u, err)
 	}
 	k.Plan(u, k.Flags)

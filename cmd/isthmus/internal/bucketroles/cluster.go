@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -31,7 +32,7 @@ type holdings struct {
 }
 
 // index returns the holdings of each group, or nil without facts.
-func index(f *reach.Facts) map[string]*holdings {
+func index(f *reach.Map) map[string]*holdings {
 	if f == nil {
 		return nil
 	}
@@ -126,35 +127,34 @@ type bucket struct {
 var errLockedOut = errors.New("the caller may not see grants")
 
 func (k *Keeper) read() (c *cluster, err error) {
-	err = k.within(func(ctx context.Context) error {
-		f, err := reach.Read(ctx, k.o.Client)
+	err = k.o.Within(func(ctx context.Context) error {
+		r, err := reading.Of(ctx, k.o.Client, reading.Reach)
 		if errors.Is(err, client.ErrDenied) { // a new binding may have locked the caller out
 			return errLockedOut
 		} else if err != nil {
 			return err
 		}
-		if c = newCluster(f); len(k.planned) == 0 && !slices.ContainsFunc(f.Shares, shares.AtCloud) {
+		if c = newCluster(r.Reach); len(k.planned) == 0 && !slices.ContainsFunc(r.Shares, shares.AtCloud) {
 			return nil
 		}
-		if c.rights, err = k.o.Client.Rights(ctx); err != nil {
+		if err := r.Need(ctx, reading.Rights); err != nil {
 			return err
 		}
-		if c.rights.Admin = c.rights.Admin || f.Open; !c.rights.Admin && len(c.rights.Own) == 0 {
+		c.rights = r.Rights
+		if c.rights.Admin = c.rights.Admin || r.Open; !c.rights.Admin && len(c.rights.Own) == 0 {
 			return nil
 		}
-		if c.accounts, err = k.o.Client.GroupAccounts(ctx); err != nil {
-			return err
-		}
-		file, err := grants.TerraformsObjects(ctx, k.o)
-		c.addTerraforms(file)
+		err = r.Need(ctx, reading.Accounts, reading.Terraform)
+		c.accounts = r.Accounts
+		c.addTerraforms(r.Files.GetAccessFile())
 		return err
 	})
 	return c, err
 }
 
-func newCluster(f reach.Facts) *cluster {
+func newCluster(f *reach.Map) *cluster {
 	c := &cluster{
-		Map: f.Map(), groups: index(&f), shares: map[string]client.Share{}, terraforms: map[Use]*holdings{}, buckets: map[string]*bucket{},
+		Map: f, groups: index(f), shares: map[string]client.Share{}, terraforms: map[Use]*holdings{}, buckets: map[string]*bucket{},
 		workers: map[string]bool{}, mirrors: map[string]bool{}, users: map[string][]Use{},
 	}
 	byName := map[string]*bucket{}

@@ -35,11 +35,11 @@ func shop(roles ...client.ShareRole) reach.Facts {
 
 // tasks describes what a command that has led from one state to another does to the roles.
 func tasks(before, after reach.Facts, file *controlpb.AccessFile, named ...string) string {
-	c := newCluster(after)
+	c := newCluster(after.Map())
 	c.rights.Admin, c.accounts = true, map[string]client.Account{"prod": {ID: owner}, "acme": {ID: stranger}}
 	c.addTerraforms(file)
 	var all []string
-	for _, t := range newKeeper(nil).decide(c, index(&before), append(changedGroups(index(&before), c.groups), named...)) {
+	for _, t := range newKeeper(nil).decide(c, index(before.Map()), append(changedGroups(index(before.Map()), c.groups), named...)) {
 		for verb, does := range map[string]bool{"put": t.put, "open": t.open, "close": t.shut, "fail": t.fault != nil} {
 			if does {
 				all = append(all, fmt.Sprintf("%s %s/%s/%s", verb, t.Share, t.Group, t.Access))
@@ -89,7 +89,7 @@ func TestATableRoleIsRewrittenUntilItHasItsTables(t *testing.T) {
 	role := roleOf("acme", "table")
 	one := shop(role).WithGrants(orders)
 	two := one.WithGrants(prices)
-	role.Tables = index(&one)["acme"].tables(u)
+	role.Tables = index(one.Map())["acme"].tables(u)
 	const put = "put default/acme/table"
 	file := &controlpb.AccessFile{
 		Shares: []*controlpb.Share{{Name: "default", Roles: []*controlpb.ShareRole{{Group: "acme", Role: "table"}}}},

@@ -1,12 +1,11 @@
 // Package bucketroles makes the roles of groups at the buckets match their grants. It creates, opens, rewrites and closes them, after every
-// command that has changed or named a group.
+// command that has changed or named a group. For that it watches each command, and it also tells the user how access has changed.
 //
 // It acts only in shares about which the caller decides, and only with credentials of the bucket's known account. It leaves alone the
 // groups that use their own credentials, and rewrites no role that Terraform or a person has created.
 package bucketroles
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,8 +15,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
-
-func init() { cli.NewRoleKeeper = func(o *cli.Operator) cli.RoleKeeper { return newKeeper(o) } }
 
 // Use is one access of a group to a share, for which it has one role at the bucket.
 type Use struct{ Share, Group, Access string }
@@ -60,12 +57,11 @@ func newKeeper(o *cli.Operator) *Keeper {
 
 // Of returns the keeper of a command.
 func Of(o *cli.Operator) *Keeper {
-	k, begun := o.Roles.(*Keeper)
-	if !begun {
-		k = newKeeper(o)
-		o.Roles = k
+	w := watchOf(o)
+	if w.keeper == nil {
+		w.keeper = newKeeper(o)
 	}
-	return k
+	return w.keeper
 }
 
 // Name has the roles of groups matched after the command, even if it changes nothing.
@@ -103,8 +99,8 @@ func (k *Keeper) Repair(only Use) error {
 	return k.Match(only.Group)
 }
 
-// Finish implements cli.RoleKeeper.
-func (k *Keeper) Finish() error {
+// finish matches the groups that the command has named or changed.
+func (k *Keeper) finish() error {
 	if k.repairs != nil {
 		return nil
 	}
@@ -118,7 +114,7 @@ func (k *Keeper) Match(groups ...string) error { return k.match(groups, false) }
 const maxRounds = 5
 
 func (k *Keeper) match(groups []string, alsoChanged bool) error {
-	before := index(k.o.AccessBefore())
+	before := index(watchOf(k.o).before)
 	var faults []error
 	for round := 0; ; round++ {
 		c, err := k.read()
@@ -182,11 +178,4 @@ func (k *Keeper) decide(c *cluster, before map[string]*holdings, groups []string
 		k.matched[group] = now
 	}
 	return todo
-}
-
-// within runs a call with a time limit of its own, because a question or many roles may have come before it.
-func (k *Keeper) within(call func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(k.o.Life, cli.Timeout)
-	defer cancel()
-	return call(ctx)
 }

@@ -39,11 +39,26 @@ type Operator struct {
 
 	Answered func() // called on the first response, to cancel the note about waiting
 
-	Cmd   *cobra.Command
-	Roles RoleKeeper // nil: the command has not used it yet
+	Cmd     *cobra.Command
+	Watcher Watcher // nil for an operator without a connection
 
-	access     accessWatch
 	onTerminal bool // Err is one
+}
+
+// Watcher runs a command's work, and then does what follows from it.
+type Watcher interface {
+	Watch(ctx context.Context, work func(context.Context) error) error
+}
+
+// NewWatcher is set by package bucketroles, which needs this package itself.
+var NewWatcher func(*Operator) Watcher
+
+func (o *Operator) watching(ctx context.Context, args []string, work func(context.Context, *Operator, []string) error) error {
+	if NewWatcher == nil { // only in the tests of commands that change no access
+		return printable.Error(work(ctx, o, args))
+	}
+	o.Watcher = NewWatcher(o)
+	return printable.Error(o.Watcher.Watch(ctx, func(ctx context.Context) error { return work(ctx, o, args) }))
 }
 
 // OperatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so
@@ -54,6 +69,13 @@ func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
 		Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: play.Advising(printable.Writer{To: cmd.ErrOrStderr()}), JSON: asJSON, Life: cmd.Context(), Cmd: cmd,
 		Verbose: verbose != nil && verbose.Value.String() == "true", onTerminal: IsTerminal(cmd.ErrOrStderr()),
 	}
+}
+
+// Within runs a call with a time limit of its own, because a question or many steps may have come before it.
+func (o *Operator) Within(call func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(o.Life, Timeout)
+	defer cancel()
+	return call(ctx)
 }
 
 // AsOperator adds the connection flags and --output to a command, which runs work with that connection.

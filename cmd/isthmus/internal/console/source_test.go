@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
@@ -133,6 +134,13 @@ func (v *viewer) Rights(context.Context) (client.Rights, error) { return v.right
 func (v *viewer) Status(context.Context) (client.Status, error) {
 	v.statuses.Add(1)
 	return v.status, nil
+}
+
+func (w *world) FileFacts(context.Context) (f *controlpb.FileFactsResponse, _ error) { return f, nil }
+func (w *world) Tables(context.Context) (all []client.Table, _ error)                { return all, nil }
+
+func (w *world) FindSchema(context.Context, *controlpb.FindSchemaRequest) (*controlpb.FindSchemaResponse, error) {
+	return nil, client.ErrInvalid
 }
 
 func (w *world) AccessConfig(context.Context) (client.AccessConfig, error) { return w.config, nil }

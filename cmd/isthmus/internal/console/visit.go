@@ -11,14 +11,11 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 const (
@@ -36,16 +33,11 @@ const (
 type source interface {
 	overview.Source
 	why.Source
-	schemas.Source
-	mirrortext.Source
 	ListSubjects(context.Context, *controlpb.ListSubjectsRequest) (*controlpb.ListSubjectsResponse, error)
-	Rights(context.Context) (client.Rights, error)
-	GroupAccounts(context.Context) (map[string]client.Account, error)
 	Flows(ctx context.Context, topic string) ([]client.Flow, error)
 	Histories(ctx context.Context, topics []string) (map[string]client.History, error)
 	Readers(context.Context, client.ReadersQuery) (client.Readers, error)
 	Access(context.Context, client.AccessQuery) (client.TopicAccess, error)
-	Topics(context.Context, topic.Query) ([]topic.Found, error)
 	Expiring(ctx context.Context, topic string, retentionMs, retentionBytes int64) (int64, bool, error)
 	Table(ctx context.Context, topic string) (client.Table, bool, error)
 	ACLs(ctx context.Context, group string) ([]client.ClientRules, error)
@@ -55,7 +47,6 @@ type source interface {
 	Find(context.Context, client.FindQuery) (client.CataloguePage, error)
 	Requests(context.Context, client.RequestQuery) ([]client.Request, bool, error)
 	Request(ctx context.Context, number uint64) (client.Request, error)
-	Invitations(ctx context.Context, name string) ([]client.Invitation, error)
 	Reviews(context.Context, client.ReviewQuery) ([]client.Review, error)
 	AuditPage(context.Context, client.AuditSearch) ([]client.AuditEvent, *client.AuditSearch, error)
 }

@@ -104,15 +104,15 @@ func (c *Cluster) chooseSecret(change *controlpb.AlterMirror, r Refilter) (err e
 	case len(f.GetHash()) == 0:
 		return nil
 	case had == "" || r.NewSecret:
-		f.SecretFingerprint, err = Fingerprint(c.groups, group)
+		f.SecretFingerprint, err = Fingerprint(c.Mirrors.GetGroups(), group)
 		return err
 	}
 	// An owner must be able to narrow a filter while no agent runs or only some have its secret, and to trim in any case.
-	all, stays := fingerprints(c.groups, group), group == change.GetWas().GetGroup()
+	all, stays := fingerprints(c.Mirrors.GetGroups(), group), group == change.GetWas().GetGroup()
 	if f.SecretFingerprint = had; len(all) == 0 || (stays && (!r.Asked() || slices.Contains(all, had))) {
 		return nil
 	}
-	has, err := Fingerprint(c.groups, group)
+	has, err := Fingerprint(c.Mirrors.GetGroups(), group)
 	if err == nil && has != had {
 		err = fmt.Errorf("its hashes need the secret %s, and the agents of group %s have %s: give them the earlier one, or add --new-secret, which changes all hashes", had, group, has)
 	}

@@ -93,7 +93,7 @@ func (p *Plan) creates(steps []setup.Step, verbose bool) (lines []string) {
 func (p *Plan) Preparation(o *cli.Operator, cloud *setup.Flags, made *Made) (steps []setup.Step) {
 	if p.newShare {
 		steps = append(steps, setup.Step{Text: fmt.Sprintf("create the share %s, in %s", p.share.Name, p.share.Bucket), Commands: setup.ChangesAccess(p.share.Put()), Run: func() error {
-			if err := step(o, func(ctx context.Context) error { return o.Client.PutShare(ctx, p.share) }); err != nil {
+			if err := o.Within(func(ctx context.Context) error { return o.Client.PutShare(ctx, p.share) }); err != nil {
 				return fmt.Errorf("create share %s: %w", p.share.Name, err)
 			}
 			made.Share = &p.share
@@ -116,7 +116,7 @@ func (p *Plan) Preparation(o *cli.Operator, cloud *setup.Flags, made *Made) (ste
 func (p *Plan) dropJobsCopies(o *cli.Operator) setup.Step {
 	text := fmt.Sprintf("leave the jobs of share %s to group %s alone", p.share.Name, p.order.JobsGroup)
 	return setup.Step{Text: text, Run: func() error {
-		return step(o, func(ctx context.Context) error {
+		return o.Within(func(ctx context.Context) error {
 			w, err := o.Client.AccessConfig(ctx)
 			for _, g := range w.Grants {
 				if g.CopyOf != "" && g.Share == p.share.Name && g.Access == grants.Jobs && g.Group != p.order.JobsGroup {
@@ -204,7 +204,7 @@ func (p *Plan) Creation(o *cli.Operator, talk io.Writer, made *Made) (steps []se
 
 // putGrants creates grants, which may be the cluster's first. It fails if a group has yet to accept one.
 func putGrants(o *cli.Operator, all []client.AccessGrant) error {
-	return step(o, func(ctx context.Context) error {
+	return o.Within(func(ctx context.Context) error {
 		for _, g := range all {
 			if err := o.Client.PutGrant(ctx, g); err != nil {
 				return err

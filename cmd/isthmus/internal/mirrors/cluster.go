@@ -5,67 +5,49 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Cluster is what the caller sees of one.
+// Cluster is a reading of a cluster, or what some changes would make of it. They alter the access config, Reach, and what the methods return.
 type Cluster struct {
-	client.AccessConfig
-	Rights client.Rights
-	Reach  *reach.Map
+	reading.Cluster
 
-	agents    []client.Agent
-	listed    *controlpb.ListMirrorsResponse
-	groups    []*controlpb.MirrorGroup
-	shareOf   map[string]string // by topic
-	compacted map[string]bool
-	topics    map[string]topic.Topic
-	mirrors   map[string]*mirrorpb.Status
+	shareOf map[string]string // by topic
+	topics  map[string]topic.Topic
+	mirrors map[string]*mirrorpb.Status
 }
 
-// Look reads the cluster.
-func Look(ctx context.Context, o *cli.Operator) (*Cluster, error) {
-	listed, err := o.Client.ListMirrors(ctx, "")
+// Look reads what a plan for mirrors needs, and further parts.
+func Look(ctx context.Context, o *cli.Operator, further ...reading.Part) (*Cluster, error) {
+	r, err := reading.Of(ctx, o.Client, reading.Mirrors)
 	o.Answered()
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{listed: listed, groups: listed.GetGroups(), shareOf: map[string]string{}, compacted: map[string]bool{}, mirrors: map[string]*mirrorpb.Status{}}
-	for _, s := range listed.GetMirrors() {
+	return From(ctx, r, further...)
+}
+
+// From is Look for a caller who has read some parts already.
+func From(ctx context.Context, r reading.Cluster, further ...reading.Part) (*Cluster, error) {
+	if err := r.Need(ctx, append([]reading.Part{reading.Mirrors, reading.Reach, reading.Rights, reading.Status, reading.Topics}, further...)...); err != nil {
+		return nil, err
+	}
+	c := &Cluster{Cluster: r, shareOf: map[string]string{}, topics: map[string]topic.Topic{}, mirrors: map[string]*mirrorpb.Status{}}
+	c.Rights.Admin = c.Rights.Admin || c.Open
+	for _, s := range r.Mirrors.GetMirrors() {
 		c.mirrors[s.GetTopic()] = s
 	}
-	if c.AccessConfig, err = o.Client.AccessConfig(ctx); err != nil {
-		return nil, err
+	for _, t := range r.Topics {
+		c.shareOf[t.Name], c.topics[t.Name] = t.Share, t
 	}
-	c.Reach = reach.From(c.AccessConfig, mirrortext.OfAll(listed.GetMirrors()), time.Now()).Map()
-	if c.Rights, err = o.Client.Rights(ctx); err != nil {
-		return nil, err
-	}
-	if c.Open {
-		c.Rights.Admin = true
-	}
-	status, err := o.Client.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	c.agents = status.Agents
-	found, err := o.Client.Topics(ctx, topic.Query{All: true})
-	c.topics = map[string]topic.Topic{}
-	for _, f := range found {
-		if !f.Topic.Internal {
-			c.shareOf[f.Topic.Name], c.compacted[f.Topic.Name] = f.Topic.Share, f.Topic.Config.Cleanup.Keyed()
-			c.topics[f.Topic.Name] = f.Topic
-		}
-	}
-	return c, err
+	return c, nil
 }
 
 // Share returns the share with a name.
@@ -78,7 +60,7 @@ func (c *Cluster) Share(name string) (client.Share, bool) {
 
 // Runs reports whether an agent of a group runs with a role, as far as the caller sees.
 func (c *Cluster) Runs(group, role string) bool {
-	return slices.ContainsFunc(c.agents, func(a client.Agent) bool { return a.Group == group && slices.Contains(a.Roles, role) })
+	return slices.ContainsFunc(c.Status.Agents, func(a client.Agent) bool { return a.Group == group && slices.Contains(a.Roles, role) })
 }
 
 // Topic returns the topic with a name.
@@ -98,15 +80,15 @@ func (c *Cluster) TopicsIn(share string) (names []string) {
 	return names
 }
 
-// Topics yields the name and the share of each topic.
-func (c *Cluster) Topics() iter.Seq2[string, string] { return maps.All(c.shareOf) }
+// SharesOfTopics yields the name and the share of each topic.
+func (c *Cluster) SharesOfTopics() iter.Seq2[string, string] { return maps.All(c.shareOf) }
 
 // Only returns the cluster with other access, and only some of its topics.
 func (c *Cluster) Only(f reach.Facts, names []string) *Cluster {
 	part := *c
-	part.shareOf, part.compacted, part.topics, part.mirrors = map[string]string{}, map[string]bool{}, map[string]topic.Topic{}, map[string]*mirrorpb.Status{}
+	part.shareOf, part.topics, part.mirrors = map[string]string{}, map[string]topic.Topic{}, map[string]*mirrorpb.Status{}
 	for _, name := range names {
-		part.shareOf[name], part.compacted[name], part.topics[name] = c.shareOf[name], c.compacted[name], c.topics[name]
+		part.shareOf[name], part.topics[name] = c.shareOf[name], c.topics[name]
 		if s, is := c.mirrors[name]; is {
 			part.mirrors[name] = s
 		}
@@ -118,9 +100,9 @@ func (c *Cluster) Only(f reach.Facts, names []string) *Cluster {
 func (c *Cluster) With(f reach.Facts, more ...topic.Topic) *Cluster {
 	next := *c
 	next.AccessConfig, next.Reach = f.AccessConfig, f.Map()
-	next.shareOf, next.compacted, next.topics, next.mirrors = maps.Clone(c.shareOf), maps.Clone(c.compacted), maps.Clone(c.topics), maps.Clone(c.mirrors)
+	next.shareOf, next.topics, next.mirrors = maps.Clone(c.shareOf), maps.Clone(c.topics), maps.Clone(c.mirrors)
 	for _, t := range more {
-		next.shareOf[t.Name], next.compacted[t.Name], next.topics[t.Name] = t.Share, t.Config.Cleanup.Keyed(), t
+		next.shareOf[t.Name], next.topics[t.Name] = t.Share, t
 	}
 	return &next
 }

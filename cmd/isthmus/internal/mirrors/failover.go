@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -62,12 +63,12 @@ type Continuing struct {
 
 // PlanFailover looks at the mirrors with some names or patterns, and changes nothing. from and skip are optional.
 func PlanFailover(ctx context.Context, o *cli.Operator, names []string, from string, skip *int64) (*Failover, error) {
-	c, err := Look(ctx, o)
+	c, err := Look(ctx, o, reading.Invitations, reading.Accounts)
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := chooseFailing(c.listed.GetMirrors(), names, from, func(name string) error {
-		_, err := cli.FindNamed(ctx, o, "mirror", name, c.listed.GetMirrors(), (*mirrorpb.Status).GetTopic)
+	chosen, err := chooseFailing(c.Mirrors.GetMirrors(), names, from, func(name string) error {
+		_, err := cli.FindNamed(ctx, o, "mirror", name, c.Mirrors.GetMirrors(), (*mirrorpb.Status).GetTopic)
 		if _, statErr := os.Lstat(name); statErr == nil { // the shell has replaced a *
 			return fmt.Errorf("%w. That is the name of a file: write '*' in quotes", err)
 		}
@@ -76,14 +77,7 @@ func PlanFailover(ctx context.Context, o *cli.Operator, names []string, from str
 	if err != nil {
 		return nil, err
 	}
-	others := partners.Facts{Map: c.Reach}
-	if others.Invitations, err = o.Client.Invitations(ctx, ""); err != nil {
-		return nil, err
-	}
-	if others.Accounts, err = o.Client.GroupAccounts(ctx); err != nil {
-		return nil, err
-	}
-	f := c.failover(chosen, others, skip, time.Now())
+	f := c.failover(chosen, c.Partners(), skip, time.Now())
 	if len(f.Consumers) > 0 {
 		activity, err := o.Client.Activity(ctx, 1, 0)
 		if err != nil {
@@ -201,13 +195,13 @@ func (c *Cluster) failover(chosen []*mirrorpb.Status, others partners.Facts, ski
 		f.Source, copiers[m.Group], taken[m.Topic] = s.GetMirror().GetSource().GetKafka(), true, true
 		f.Mirrors = append(f.Mirrors, m)
 	}
-	for _, s := range c.listed.GetMirrors() {
+	for _, s := range c.Mirrors.GetMirrors() {
 		if m := s.GetMirror(); f.Source != "" && m.GetSource().GetKafka() == f.Source && m.GetState() != mirrorpb.State_STATE_PROMOTED && !taken[s.GetTopic()] {
 			f.LeftAlone = append(f.LeftAlone, s.GetTopic())
 		}
 	}
 	var copied []string
-	for _, s := range mirrortext.Standbys(c.listed) {
+	for _, s := range mirrortext.Standbys(c.Mirrors) {
 		if s.Source == f.Source && copiers[s.Group] {
 			f.Followed, copied = append(f.Followed, s), append(copied, s.ConsumerGroups...)
 		}
@@ -347,7 +341,7 @@ func (f *Failover) Run(o *cli.Operator, force bool, timeout time.Duration) error
 
 // Update gives the mirrors their state and their gaps after Run. What they were known to lack stays.
 func (f *Failover) Update(o *cli.Operator) error {
-	return step(o, func(ctx context.Context) error {
+	return o.Within(func(ctx context.Context) error {
 		listed, err := o.Client.ListMirrors(ctx, "")
 		now := map[string]mirrortext.Mirror{}
 		for _, m := range mirrortext.OfAll(listed.GetMirrors()) {

@@ -29,19 +29,20 @@ func lostMirror(name, source string) *mirrorpb.Status {
 
 // standbyWith returns a cluster in which group prod is ready to write.
 func standbyWith(all ...*mirrorpb.Status) *Cluster {
-	c := &Cluster{Rights: client.Rights{Admin: true}, agents: []client.Agent{{Group: "prod", Roles: []string{"produce"}}}}
+	c := &Cluster{}
+	c.Rights.Admin, c.Status.Agents = true, []client.Agent{{Group: "prod", Roles: []string{"produce"}}}
 	c.Open, c.Shares = true, []client.Share{{Name: "shop"}}
 	c.Grants = []client.AccessGrant{{Name: "a", Group: "standby", Share: "shop", Access: "produce"}, {Name: "b", Group: "prod", Share: "shop", Access: "produce"}}
-	c.listed = &controlpb.ListMirrorsResponse{Mirrors: all, Followed: []*mirrorpb.SourceStatus{{
+	c.Mirrors = &controlpb.ListMirrorsResponse{Mirrors: all, Followed: []*mirrorpb.SourceStatus{{
 		Source: &mirrorpb.FollowedSource{Group: "standby", Kafka: "eu", Offsets: true, ConsumerGroups: []string{"billing"}}, OffsetsMsAgo: new(int64(63_000)),
 	}}}
 	return c
 }
 
 func (c *Cluster) failoverOfAll(others partners.Facts, skip *int64) *Failover {
-	c.Reach = reach.From(c.AccessConfig, mirrortext.OfAll(c.listed.GetMirrors()), outage).Map()
+	c.Reach = reach.From(c.AccessConfig, mirrortext.OfAll(c.Mirrors.GetMirrors()), outage).Map()
 	others.Map = c.Reach
-	chosen := slices.DeleteFunc(slices.Clone(c.listed.GetMirrors()), func(s *mirrorpb.Status) bool { return whyStays(s, "") != nil })
+	chosen := slices.DeleteFunc(slices.Clone(c.Mirrors.GetMirrors()), func(s *mirrorpb.Status) bool { return whyStays(s, "") != nil })
 	return c.failover(chosen, others, skip, outage)
 }
 
@@ -72,7 +73,7 @@ func TestAFailoverNamesEachTrouble(t *testing.T) {
 		"offsets of unknown age":        func(_ *Cluster, _ *mirrorpb.Status, s *mirrorpb.SourceStatus) { s.OffsetsMsAgo = nil },
 		"their own offsets here: audit": func(_ *Cluster, _ *mirrorpb.Status, s *mirrorpb.SourceStatus) { s.LocalGroups = []string{"audit"} },
 		"no producers have a grant":     func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) { c.Grants = c.Grants[:1] },
-		"no agent of group prod":        func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) { c.agents = nil },
+		"no agent of group prod":        func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) { c.Status.Agents = nil },
 		"allows the name billing":       func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) { c.Open = false },
 		"topics that have no mirror: refunds": func(_ *Cluster, _ *mirrorpb.Status, s *mirrorpb.SourceStatus) {
 			s.Unmirrored = []*mirrorpb.SourceTopic{{Name: "refunds"}}
@@ -88,7 +89,7 @@ func TestAFailoverNamesEachTrouble(t *testing.T) {
 		},
 		"you can't fail over": func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) { c.Rights = client.Rights{View: true} },
 		"only members of group standby can see": func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) {
-			c.Rights, c.listed.Followed = client.Rights{Own: []string{"shop"}}, nil
+			c.Rights, c.Mirrors.Followed = client.Rights{Own: []string{"shop"}}, nil
 		},
 		"only owners of share shop can see": func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) {
 			c.Rights, c.Grants = client.Rights{Member: []string{"standby"}}, c.Grants[:1]
@@ -96,7 +97,7 @@ func TestAFailoverNamesEachTrouble(t *testing.T) {
 		"revoked it at eu: far": func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) {
 			further := lostMirror("a-for-far", "")
 			further.Share, further.Readers, further.Mirror.Source = "unseen", []string{"far"}, &mirrorpb.Source{Topic: "a", Share: "shop"}
-			c.listed.Mirrors = append(c.listed.Mirrors, further)
+			c.Mirrors.Mirrors = append(c.Mirrors.Mirrors, further)
 		},
 		"revoked it at eu: acme": func(c *Cluster, _ *mirrorpb.Status, _ *mirrorpb.SourceStatus) {
 			c.Grants = append(c.Grants, client.AccessGrant{Name: "c", Group: "acme", Share: "shop", Access: "fetch", Topic: "a"})
@@ -104,7 +105,7 @@ func TestAFailoverNamesEachTrouble(t *testing.T) {
 	} {
 		c := standbyWith(lostMirror("a", "eu"))
 		before := c.failoverText()
-		change(c, c.listed.GetMirrors()[0], c.listed.GetFollowed()[0])
+		change(c, c.Mirrors.GetMirrors()[0], c.Mirrors.GetFollowed()[0])
 		if got := c.failoverText(); !strings.Contains(got, want) || strings.Contains(before, want) || strings.Contains(got, "at least") {
 			t.Errorf("want %q only in the second of\n%s%s", want, before, got)
 		}
@@ -199,7 +200,7 @@ func TestAPatternThatCreatesMirrorsGetsAGrantForTheirNames(t *testing.T) {
 	if err := p.planPatterns(c, map[string][]string{"eu": {"orders-*"}}); err != nil || len(p.grants) != 1 || p.grants[0].Topic != "eu.orders-" || !p.grants[0].Prefix {
 		t.Fatalf("%+v, %v", p.grants, err)
 	}
-	c.listed.Followed[0].Source.Patterns = []*mirrorpb.Pattern{p.patterns[0].GetPattern()}
+	c.Mirrors.Followed[0].Source.Patterns = []*mirrorpb.Pattern{p.patterns[0].GetPattern()}
 	p.patterns, p.order.NewTopics = nil, NewTopics{Choice: mirrortext.ReportNew}
 	if err := p.planPatterns(c, map[string][]string{"eu": {"orders-*"}}); err != nil || slices.ContainsFunc(p.patterns, plannedPattern.changes) {
 		t.Errorf("without the flag, the stored pattern changes: %v, %v", p.patterns, err)

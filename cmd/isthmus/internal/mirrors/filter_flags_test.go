@@ -53,7 +53,8 @@ func TestOtherSecretsDontKeepAnOwnerFromTakingRecordsBack(t *testing.T) {
 		settings := func(group string) *mirrorpb.Settings {
 			return &mirrorpb.Settings{Group: group, Filter: &mirrorpb.Filter{Hash: []string{"id"}, SecretFingerprint: "old"}}
 		}
-		c := &Cluster{groups: []*controlpb.MirrorGroup{{Name: x.group, SecretFingerprints: x.secrets}}}
+		c := &Cluster{}
+		c.Mirrors = &controlpb.ListMirrorsResponse{Groups: []*controlpb.MirrorGroup{{Name: x.group, SecretFingerprints: x.secrets}}}
 		change := &controlpb.AlterMirror{Was: settings("g"), Settings: settings(x.group)}
 		err := c.chooseSecret(change, Refilter{Flags: flagsWith(t, x.flags...)})
 		if got := change.GetSettings().GetFilter().GetSecretFingerprint(); (err == nil) != x.ok || got != "old" {

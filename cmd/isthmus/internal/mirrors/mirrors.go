@@ -75,13 +75,7 @@ func matches(pattern, name string) bool {
 
 // Change sends a change. It has its own timeout, because a question or many other changes may have come before it.
 func Change(o *cli.Operator, r *controlpb.ChangeMirrorRequest) error {
-	return step(o, func(ctx context.Context) error { return o.Client.ChangeMirror(ctx, r) })
-}
-
-func step(o *cli.Operator, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
-	defer cancel()
-	return do(ctx)
+	return o.Within(func(ctx context.Context) error { return o.Client.ChangeMirror(ctx, r) })
 }
 
 // ErrUnseen means that no agent could look at a source. Its text goes before the source's name.

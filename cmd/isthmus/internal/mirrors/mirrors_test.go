@@ -56,7 +56,8 @@ func TestASourceThatKeepsTombstonesBrieflyIsNamed(t *testing.T) {
 }
 
 func TestTheGroupThatCopiesGetsNoOtherRecordsOfTheTarget(t *testing.T) {
-	c := &Cluster{shareOf: map[string]string{"salaries": "used"}, agents: []client.Agent{{Group: "export", Roles: []string{"mirror", "fetch", "jobs"}}}}
+	c := &Cluster{shareOf: map[string]string{"salaries": "used"}}
+	c.Status.Agents = []client.Agent{{Group: "export", Roles: []string{"mirror", "fetch", "jobs"}}}
 	for share, want := range map[string][]string{"empty": {"produce", "fetch"}, "used": {"produce"}} {
 		p := &Plan{order: Order{Share: client.Share{Name: share}}, share: client.Share{Name: share}}
 		p.add("export", "", &controlpb.CreateMirror{Topic: "orders", Kafka: "prod", Source: "orders"})

@@ -94,7 +94,7 @@ func (c *Cluster) CheckWorkers(share string) error {
 			group = g.Group
 		}
 	}
-	for _, a := range c.agents {
+	for _, a := range c.Status.Agents {
 		if group == "" && slices.Contains(a.Roles, grants.Jobs) {
 			group = a.Group
 		}

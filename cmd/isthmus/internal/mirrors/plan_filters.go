@@ -47,7 +47,7 @@ func (p *Plan) planFilters(ctx context.Context, o *cli.Operator, c *Cluster) err
 		if len(f.GetHash()) == 0 {
 			continue
 		}
-		if f.SecretFingerprint, err = Fingerprint(c.groups, m.GetSettings().GetGroup()); err != nil && !p.order.DryRun {
+		if f.SecretFingerprint, err = Fingerprint(c.Mirrors.GetGroups(), m.GetSettings().GetGroup()); err != nil && !p.order.DryRun {
 			return err
 		} else if err != nil {
 			p.note("%v", err)
@@ -76,7 +76,7 @@ func (p *Plan) planOtherFilter(ctx context.Context, o *cli.Operator, c *Cluster,
 		return err
 	}
 	if next.SecretFingerprint = was.GetFilter().GetSecretFingerprint(); next.GetSecretFingerprint() == "" {
-		next.SecretFingerprint, err = Fingerprint(c.groups, was.GetGroup())
+		next.SecretFingerprint, err = Fingerprint(c.Mirrors.GetGroups(), was.GetGroup())
 	}
 	return err
 }
@@ -178,7 +178,7 @@ func (c *Cluster) compacts(m planned) bool {
 	if seen := m.GetSeen().GetTopics(); len(seen) > 0 {
 		return strings.Contains(strings.ToLower(seen[0].GetConfig()["cleanup.policy"]), "compact")
 	}
-	return c.compacted[m.local().Topic]
+	return c.topics[m.local().Topic].Config.Cleanup.Keyed()
 }
 
 // Fingerprint returns that of the one secret with which a group's agents hash.

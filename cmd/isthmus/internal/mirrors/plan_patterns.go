@@ -107,7 +107,7 @@ func (p *Plan) addPattern(c *Cluster, at, topics, group string) {
 		next.Name = p.order.Name
 	}
 	x := plannedPattern{PutPattern: &controlpb.PutPattern{Kafka: at, Pattern: next, Remove: n.Choice == mirrortext.IgnoreNew}}
-	for _, s := range c.listed.GetFollowed() {
+	for _, s := range c.Mirrors.GetFollowed() {
 		for _, have := range s.GetSource().GetPatterns() {
 			if s.GetSource().GetGroup() == group && s.GetSource().GetKafka() == at && have.GetTopics() == topics {
 				x.stored = have

@@ -90,7 +90,7 @@ func (p *Plan) otherTopic(c *Cluster) string {
 
 // WithReaders returns mirrors with the readers that isthmus access names too.
 func WithReaders(o *cli.Operator, all ...mirrortext.Mirror) ([]mirrortext.Mirror, error) {
-	err := step(o, func(ctx context.Context) error {
+	err := o.Within(func(ctx context.Context) error {
 		config, err := o.Client.AccessConfig(ctx)
 		all = reach.From(config, all, time.Now()).Map().WithReaders(all...)
 		return err

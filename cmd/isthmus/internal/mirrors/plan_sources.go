@@ -49,7 +49,7 @@ func parseSources(from []string) (map[string][]string, error) {
 // copier returns the group that copies from a Kafka cluster, or inside this one.
 func (p *Plan) copier(c *Cluster, at string) (string, error) {
 	var able, sources []string
-	for _, g := range c.groups {
+	for _, g := range c.Mirrors.GetGroups() {
 		if sources = append(sources, g.GetSources()...); at == "" || slices.Contains(g.GetSources(), at) {
 			able = append(able, g.GetName())
 		}

@@ -34,7 +34,7 @@ func Await(o *cli.Operator, timeout time.Duration, try func(context.Context) (wa
 	told, toldAt := "", began
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		var waitsFor string
-		if err := step(o, func(ctx context.Context) (err error) { waitsFor, err = try(ctx); return err }); err != nil || waitsFor == "" {
+		if err := o.Within(func(ctx context.Context) (err error) { waitsFor, err = try(ctx); return err }); err != nil || waitsFor == "" {
 			return err
 		}
 		if time.Since(began) >= timeout {

@@ -18,17 +18,11 @@ type Source interface {
 
 // Seen returns the mirrors for a report about something else. There are none for a caller who may not ask.
 func Seen(ctx context.Context, from Source) ([]Mirror, error) {
-	all, _, err := SeenWithStandbys(ctx, from)
-	return all, err
-}
-
-// SeenWithStandbys is Seen with the followed sources.
-func SeenWithStandbys(ctx context.Context, from Source) ([]Mirror, []Standby, error) {
 	listed, err := from.ListMirrors(ctx, "")
 	if errors.Is(err, client.ErrDenied) {
-		return nil, nil, nil
+		return nil, nil
 	}
-	return OfAll(listed.GetMirrors()), Standbys(listed), err
+	return OfAll(listed.GetMirrors()), err
 }
 
 // Around returns the mirror that a topic is, or nil, and the mirrors that have its records, also by way of others.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -141,19 +141,12 @@ func (r *Report) HoldsBack(group, access, name string) []Remark {
 
 // HoldBack says what delays a consumer group, which has an entry for each of its topics.
 func HoldBack(ctx context.Context, c *client.Client, readers []ConsumerGroup) ([]Remark, error) {
-	status, err := c.Status(ctx)
+	known, err := reading.Of(ctx, c, reading.Status, reading.Reach, reading.Rights)
 	if err != nil {
 		return nil, err
 	}
-	facts, err := reach.Read(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	r := newReport(&status, &client.Activity{})
-	if r.rights, err = AskRights(ctx, c); err != nil {
-		return nil, err
-	}
-	r.reach, r.Mirrors = facts.Map(), facts.Mirrors
+	r := newReport(&known.Status, &client.Activity{})
+	r.rights, r.reach, r.Mirrors = known.Rights, known.Reach, known.Reach.Mirrors
 	r.addTransactions(ctx, c)
 	var names []string
 	for _, g := range readers {

@@ -21,12 +21,6 @@ const KindGuest = "guest"
 // GuestsAgentsPage says how to run a guest's agents.
 const GuestsAgentsPage = "docs/use/guests.md#run-its-agents"
 
-// logins is a Source that knows users.
-type logins interface {
-	Rights(context.Context) (client.Rights, error)
-	Users(ctx context.Context, group string) (client.Users, error)
-}
-
 // hostedGuest is a guest whose users and listeners the reader sees.
 type hostedGuest struct {
 	client.Guest
@@ -35,11 +29,10 @@ type hostedGuest struct {
 }
 
 func gatherGuests(ctx context.Context, from Source, guests []client.Guest) (all []hostedGuest, _ error) {
-	source, ok := from.(logins)
-	if !ok || len(guests) == 0 {
+	if len(guests) == 0 {
 		return nil, nil
 	}
-	rights, err := source.Rights(ctx)
+	rights, err := from.Rights(ctx)
 	at := map[string]int{}
 	for _, g := range guests {
 		if rights.SeesAll() || rights.Decides(g.Share) {
@@ -49,7 +42,7 @@ func gatherGuests(ctx context.Context, from Source, guests []client.Guest) (all 
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
-	found, err := source.Users(ctx, "")
+	found, err := from.Users(ctx, "")
 	if errors.Is(err, client.ErrDenied) { // the reader's last guest has just been deleted
 		return nil, nil
 	}

@@ -21,17 +21,8 @@ type Table struct {
 	LagSeconds float64 `json:"lag_seconds"` // how long the oldest record without a row has waited
 }
 
-// tableSource is a Source that knows tables.
-type tableSource interface {
-	Tables(ctx context.Context) ([]client.Table, error)
-}
-
 func gatherTables(ctx context.Context, from Source) (all []Table, err error) {
-	source, ok := from.(tableSource)
-	if !ok {
-		return nil, nil
-	}
-	tables, err := source.Tables(ctx)
+	tables, err := from.Tables(ctx)
 	for i := range tables {
 		t := &tables[i]
 		all = append(all, Table{t.Topic, t.Share, t.State(), t.Rows, t.Errors, t.Bytes, t.Behind.Seconds()})

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -15,19 +14,6 @@ import (
 
 // KindInvitation is the kind of a finding about an invited account that waits for the share's owner.
 const KindInvitation = "invitation"
-
-// invitations is a Source that knows invitations.
-type invitations interface {
-	Invitations(ctx context.Context, name string) ([]client.Invitation, error)
-}
-
-func gatherInvitations(ctx context.Context, from Source) ([]client.Invitation, error) {
-	source, ok := from.(invitations)
-	if !ok {
-		return nil, nil
-	}
-	return source.Invitations(ctx, "")
-}
 
 // newsOf returns the invitations whose line still works, or that lack something.
 func newsOf(all []client.Invitation) []client.Invitation {

@@ -14,10 +14,9 @@ import (
 const KindLeak = "filter_leak"
 
 // AddLeaks gives the mirrors that the caller owns the warnings that the leader leaves out, because they depend on a schema.
-func AddLeaks(ctx context.Context, from Source, mirrors []mirrortext.Mirror) {
-	source, ok := from.(schemas.Finder)
+func AddLeaks(ctx context.Context, source schemas.Finder, mirrors []mirrortext.Mirror) {
 	for i, m := range mirrors {
-		if ok && m.Filter != nil && m.Group != "" && m.State == mirrortext.Following {
+		if m.Filter != nil && m.Group != "" && m.State == mirrortext.Following {
 			mirrors[i].Leaks = leaksOf(ctx, source, m)
 			mirrors[i].FilterWarnings = append(m.FilterWarnings, mirrors[i].Leaks...)
 		}

@@ -23,13 +23,12 @@ const maxNewFields = 10
 
 // AddNewFields sets NewFields of the mirrors that the caller owns. A failure becomes that warning too, so that one account's schema can't
 // take the status from the others. The caller parses the schemas, because the leader makes its warnings while it holds the state.
-func AddNewFields(ctx context.Context, from Source, mirrors []mirrortext.Mirror) {
-	source, ok := from.(schemas.Finder)
+func AddNewFields(ctx context.Context, source schemas.Finder, mirrors []mirrortext.Mirror) {
 	c := comparison{source: source, parsed: map[int32]*formats.Schema{}}
 	for i, m := range mirrors {
 		f := m.Filter.Proto()
 		star := slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.HasSuffix(path, "*") && !strings.HasPrefix(path, "@header.") })
-		if !ok || !star || f.GetFormat() != filter.Registry || m.Group == "" || m.State != mirrortext.Following {
+		if !star || f.GetFormat() != filter.Registry || m.Group == "" || m.State != mirrortext.Following {
 			continue
 		}
 		paths, err := c.newFields(ctx, m)

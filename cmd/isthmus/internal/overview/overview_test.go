@@ -19,12 +19,23 @@ import (
 
 // cluster answers like a control plane.
 type cluster struct {
+	Source // for the calls that no report makes
+
 	status   client.Status
 	access   client.AccessConfig
 	meter    client.Meter
 	activity client.Activity
 
 	reminders client.Reminders
+}
+
+func (*cluster) Invitations(context.Context, string) (all []client.Invitation, _ error) {
+	return all, nil
+}
+func (*cluster) Tables(context.Context) (all []client.Table, _ error) { return all, nil }
+
+func (*cluster) ListMirrors(context.Context, string) (*controlpb.ListMirrorsResponse, error) {
+	return &controlpb.ListMirrorsResponse{}, nil
 }
 
 func (c *cluster) Reminders(context.Context) (client.Reminders, error) { return c.reminders, nil }

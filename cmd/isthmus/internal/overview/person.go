@@ -11,15 +11,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// AskRights returns the caller's rights. An open cluster treats everybody as an admin.
-func AskRights(ctx context.Context, c *client.Client) (client.Rights, error) {
-	rights, err := c.Rights(ctx)
-	if rights.Open {
-		rights.Admin = true
-	}
-	return rights, err
-}
-
 // GatherFor is Gather with what a short answer needs besides: the partners with their accounts and missing topics, and long transactions.
 func GatherFor(ctx context.Context, c *client.Client, rights client.Rights, most int32) (*Report, error) {
 	r, err := Gather(ctx, c, most)

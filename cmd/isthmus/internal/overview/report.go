@@ -14,6 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/certs/expiry"
 	"github.com/isthmusdata/isthmus/internal/meter"
@@ -181,8 +183,10 @@ func (g *ConsumerGroup) behind() time.Duration {
 
 // Source answers questions about a cluster. *client.Client is one.
 type Source interface {
-	Status(ctx context.Context) (client.Status, error)
-	AccessConfig(ctx context.Context) (client.AccessConfig, error)
+	reading.Source
+	schemas.Finder
+	Tables(ctx context.Context) ([]client.Table, error)
+	Users(ctx context.Context, group string) (client.Users, error)
 	Meter(ctx context.Context, span time.Duration) (client.Meter, error)
 	Activity(ctx context.Context, topics, consumerGroups int32) (client.Activity, error)
 	Reminders(ctx context.Context) (client.Reminders, error)
@@ -198,52 +202,43 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 
 // GatherAt is Gather for a caller with its own clock, by which grants end.
 func GatherAt(ctx context.Context, from Source, most int32, now time.Time) (*Report, error) {
-	status, err := from.Status(ctx) // first, so that a login error is reported clearly
-	if err != nil {
+	c := reading.New(from)
+	c.Now = func() time.Time { return now }
+	if err := c.Need(ctx, reading.Status); err != nil { // first, so that a login error is reported clearly
 		return nil, err
 	}
-	var access client.AccessConfig
 	var used client.Meter
 	var activity client.Activity
 	var reminders client.Reminders
-	var invited []client.Invitation
 	var tables []Table
 	var mirrors []mirrortext.Mirror
-	var standbys []mirrortext.Standby
 	var guests []hostedGuest
 	ask, ctx := errgroup.WithContext(ctx)
 	ask.Go(func() (err error) {
-		if access, err = from.AccessConfig(ctx); err == nil {
-			guests, err = gatherGuests(ctx, from, access.Guests)
+		if err = c.Need(ctx, reading.Reach, reading.Invitations); err == nil {
+			mirrors = mirrortext.OfAll(c.Mirrors.GetMirrors())
+			AddNewFields(ctx, from, mirrors)
+			AddLeaks(ctx, from, mirrors)
+			guests, err = gatherGuests(ctx, from, c.Guests)
 		}
 		return err
 	})
 	ask.Go(func() (err error) { reminders, err = from.Reminders(ctx); return err })
-	ask.Go(func() (err error) { invited, err = gatherInvitations(ctx, from); return err })
 	ask.Go(func() (err error) { tables, err = gatherTables(ctx, from); return err })
-	if source, ok := from.(mirrortext.Source); ok {
-		ask.Go(func() (err error) {
-			if mirrors, standbys, err = mirrortext.SeenWithStandbys(ctx, source); err == nil {
-				AddNewFields(ctx, from, mirrors)
-				AddLeaks(ctx, from, mirrors)
-			}
-			return err
-		})
-	}
 	ask.Go(func() (err error) { used, err = from.Meter(ctx, recent); return err })
 	ask.Go(func() (err error) { activity, err = from.Activity(ctx, most, most); return err })
 	if err := ask.Wait(); err != nil {
 		return nil, err
 	}
-	r := newReport(&status, &activity)
-	r.open, r.Reminders, r.TableList = access.Open, reminders, tables
-	r.offers, r.reach = len(access.Offers), reach.From(access, mirrors, now).Map()
-	r.Mirrors, r.Standbys = r.reach.WithReaders(mirrors...), standbys
-	r.invited = invite.Settled(invited, r.reach)
+	r := newReport(&c.Status, &activity)
+	r.open, r.Reminders, r.TableList = c.Open, reminders, tables
+	r.offers, r.reach = len(c.Offers), c.Reach
+	r.Mirrors, r.Standbys = r.reach.WithReaders(mirrors...), mirrortext.Standbys(c.Mirrors)
+	r.invited = invite.Settled(c.Invitations, r.reach)
 	r.Invitations, r.guests = newsOf(r.invited), guests
 	r.certificates = ownCertificates(from)
-	r.addGroups(cli.GroupsOf(access))
-	r.addShares(access.Shares, &used)
+	r.addGroups(cli.GroupsOf(c.AccessConfig))
+	r.addShares(c.Shares, &used)
 	return r, nil
 }
 

@@ -5,7 +5,6 @@
 package reach
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -21,22 +20,6 @@ type Facts struct {
 	Now     time.Time
 
 	newRoles []use // that a change creates, and whose names are not known yet
-}
-
-// Source is the control plane. *client.Client is one.
-type Source interface {
-	mirrortext.Source
-	AccessConfig(context.Context) (client.AccessConfig, error)
-}
-
-// Read asks for the facts.
-func Read(ctx context.Context, from Source) (Facts, error) {
-	config, err := from.AccessConfig(ctx)
-	if err != nil {
-		return Facts{}, err
-	}
-	mirrors, err := mirrortext.Seen(ctx, from)
-	return From(config, mirrors, time.Now()), err
 }
 
 // From returns the facts in answers of the control plane.

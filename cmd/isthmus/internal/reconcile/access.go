@@ -53,7 +53,7 @@ func (p *Plan) compareAccess(ctx context.Context, state Copy) error {
 
 // factsOf returns the facts about access in a world. Mirrors in shares that the caller doesn't see stay as they are.
 func (p *Plan) factsOf(w world) reach.Facts {
-	f := p.cluster.reach
+	f := p.cluster.Reach.Facts
 	f.Grants, f.Offers, f.Shares, f.Mirrors = nil, nil, nil, those(f.Mirrors, func(m mirrortext.Mirror) bool { return !isMirror(p.cluster.objects[id{topicKind, m.Topic}]) })
 	for _, g := range allOf[*grant](w) {
 		if g.Waits {
@@ -62,7 +62,7 @@ func (p *Plan) factsOf(w world) reach.Facts {
 			f.Grants = append(f.Grants, g.Grant.Grant())
 		}
 	}
-	for _, g := range p.cluster.access.Grants {
+	for _, g := range p.cluster.Grants {
 		if original, stays := w[id{grantKind, g.CopyOf}].(*grant); stays {
 			g.Until = original.Until.Time
 			f.Grants = append(f.Grants, g)
@@ -116,7 +116,7 @@ func (p *Plan) takeOffers(state Copy, after world) {
 // compareOpenness reports the end of what a new cluster allows everybody.
 func (p *Plan) compareOpenness(after world) {
 	binds := slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.stage() == adminBindings })
-	if p.cluster.access.Open && binds {
+	if p.cluster.Open && binds {
 		p.report("everybody without a binding", loses, "log in as an operator or an agent")
 	}
 }

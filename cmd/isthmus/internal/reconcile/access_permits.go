@@ -71,8 +71,8 @@ func (p *Plan) permitsIn(w world) permits {
 			all.addBinding(w, x)
 		}
 	}
-	if p.cluster.access.Open { // its agents have no bindings
-		for _, name := range p.cluster.agentGroups {
+	if p.cluster.Open { // its agents have no bindings
+		for _, name := range p.cluster.agentGroups() {
 			all.add("group "+name, "run agents with the role", w.rolesOf(name, []string{controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs})...)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 // Apply makes the changes of a plan. If it fails, the changes so far stay, and a new plan has the rest.
 func (p *Plan) Apply(ctx context.Context, o *cli.Operator) error {
-	o.ShowsAccessItself()
+	bucketroles.ShowsAccessItself(o)
 	for _, c := range p.named { // so that another run finishes the roles of the last
 		switch x := c.wanted.(type) {
 		case *grant:
@@ -134,7 +134,7 @@ func (p *Plan) Note(o *cli.Operator) {
 	}
 	var bound []client.Binding
 	var granted []client.AccessGrant
-	logins, ineffective := p.cluster.access, map[string]bool{}
+	logins, ineffective := p.cluster.AccessConfig, map[string]bool{}
 	for _, c := range p.named {
 		switch x := c.wanted.(type) {
 		case *user:
@@ -164,7 +164,7 @@ func (p *Plan) Note(o *cli.Operator) {
 	}
 	for _, g := range p.renewed {
 		note("grant %s lasts%s, because %s has approved more than the file says; isthmus grant alter %[1]s --until shortens it",
-			g.Name, cmp.Or(reach.Until(g.Until.Time), " forever"), p.cluster.facts.GetGrantOrigins()[g.Name])
+			g.Name, cmp.Or(reach.Until(g.Until.Time), " forever"), p.cluster.Files.GetGrantOrigins()[g.Name])
 	}
 	for _, i := range p.deadLines() {
 		note("the invitation code of %s no longer works, and nobody has joined; this prints a new one: isthmus invite create %[1]s --account %s",

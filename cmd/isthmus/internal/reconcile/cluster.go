@@ -9,9 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -19,21 +18,17 @@ import (
 
 // Cluster is what the caller sees of a cluster's objects. For an owner, those are the objects of the owned shares.
 type Cluster struct {
-	name        string
-	rights      client.Rights
-	facts       *controlpb.FileFactsResponse
-	access      client.AccessConfig
-	reach       reach.Facts
-	agentGroups []string // that have running agents
-	listeners   []client.GroupListener
-	rules       map[string]client.ClientRules // by group
-	offers      map[string]*grant
-	belongings  map[string]string // by group: something that no file can name, and that would go with the group
-	terraforms  map[id]bool       // see ownedBy
-	granted     map[id]bool       // the roles that grants need; see isDerived
-	registry    registry
-	mirrors     knownMirrors
-	topics      map[string]topic.Topic
+	reading.Cluster
+
+	listeners  []client.GroupListener
+	rules      map[string]client.ClientRules // by group
+	offers     map[string]*grant
+	belongings map[string]string // by group: something that no file can name, and that would go with the group
+	terraforms map[id]bool       // see ownedBy
+	granted    map[id]bool       // the roles that grants need; see isDerived
+	registry   registry
+	mirrors    knownMirrors
+	topics     map[string]topic.Topic
 
 	file      clusterfile.File
 	objects   world
@@ -44,16 +39,20 @@ type Cluster struct {
 
 // Read reads a cluster.
 func Read(ctx context.Context, c *client.Client) (*Cluster, error) {
-	return read(ctx, c, (*Cluster).readCaller, (*Cluster).readShares, (*Cluster).readTopics, (*Cluster).readMirrors, (*Cluster).readGroups,
+	return read(ctx, c, (*Cluster).readTables, (*Cluster).readGroups,
 		(*Cluster).readBelongings, (*Cluster).readSchemas, (*Cluster).readUsers, (*Cluster).readRules)
 }
 
 func read(ctx context.Context, c *client.Client, parts ...func(*Cluster, context.Context, *client.Client) error) (_ *Cluster, err error) {
 	x := &Cluster{rules: map[string]client.ClientRules{}, offers: map[string]*grant{}, objects: world{}, instances: map[id]string{}}
-	if x.facts, err = c.FileFacts(ctx); err != nil {
+	x.Cluster, err = reading.Of(ctx, c, reading.Files, reading.Rights, reading.Status, reading.AccessConfig, reading.Topics, reading.Mirrors, reading.Reach)
+	if err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
-	x.terraforms = ownedBy(x.facts.GetAccessFile())
+	x.terraforms = ownedBy(x.Files.GetAccessFile())
+	x.addShares()
+	x.addTopics()
+	x.addMirrors()
 	for _, part := range parts {
 		if err := part(x, ctx, c); err != nil {
 			return nil, fmt.Errorf("read the cluster: %w", err)
@@ -65,57 +64,48 @@ func read(ctx context.Context, c *client.Client, parts ...func(*Cluster, context
 	return x, nil
 }
 
-func (x *Cluster) readCaller(ctx context.Context, c *client.Client) (err error) {
-	if x.rights, err = c.Rights(ctx); err != nil {
-		return err
+// agentGroups returns the group of each running agent.
+func (x *Cluster) agentGroups() (all []string) {
+	for _, a := range x.Status.Agents {
+		all = append(all, a.Group)
 	}
-	status, err := c.Status(ctx)
-	x.name = status.Cluster
-	for _, a := range status.Agents {
-		x.agentGroups = append(x.agentGroups, a.Group)
-	}
-	return err
+	return all
 }
 
-func (x *Cluster) sees(share string) bool { return x.rights.SeesAll() || x.rights.Decides(share) }
+func (x *Cluster) sees(share string) bool { return x.Rights.SeesAll() || x.Rights.Decides(share) }
 
-func (x *Cluster) readShares(ctx context.Context, c *client.Client) (err error) {
-	if x.access, err = c.AccessConfig(ctx); err != nil {
-		return err
-	}
-	for _, s := range x.access.Shares {
+func (x *Cluster) addShares() {
+	for _, s := range x.Shares {
 		if x.sees(s.Name) {
-			x.file.Shares = append(x.file.Shares, clusterfile.ShareOf(s, clusterfile.ListingOf(x.facts.GetShareListings()[s.Name])))
-			x.instances[id{shareKind, s.Name}] = fmt.Sprint(x.facts.GetShareIds()[s.Name])
+			x.file.Shares = append(x.file.Shares, clusterfile.ShareOf(s, clusterfile.ListingOf(x.Files.GetShareListings()[s.Name])))
+			x.instances[id{shareKind, s.Name}] = fmt.Sprint(x.Files.GetShareIds()[s.Name])
 		}
 	}
-	for _, g := range slices.Concat(x.access.Grants, x.access.Offers) {
+	for _, g := range slices.Concat(x.Grants, x.Offers) {
 		if !x.sees(g.Share) || g.CopyOf != "" { // a copy changes and ends with its original
 			continue
 		}
 		if i := (id{grantKind, g.Name}); x.instances[i] == "" { // an offer has an entry only if no part of it is in effect
-			x.file.Grants, x.instances[i] = append(x.file.Grants, clusterfile.GrantOf(g)), fmt.Sprint(x.facts.GetGrantIds()[g.Name])
+			x.file.Grants, x.instances[i] = append(x.file.Grants, clusterfile.GrantOf(g)), fmt.Sprint(x.Files.GetGrantIds()[g.Name])
 		}
 		if g.Waits {
 			g.Waits = false
 			x.offers[g.Name] = &grant{clusterfile.GrantOf(g)}
 		}
 	}
-	return nil
 }
 
-func (x *Cluster) readTopics(ctx context.Context, c *client.Client) error {
-	found, err := c.Topics(ctx, topic.Query{All: true})
-	if err != nil {
-		return err
-	}
+func (x *Cluster) addTopics() {
 	x.topics = map[string]topic.Topic{}
-	for _, f := range found {
-		if t := f.Topic; !t.Internal && x.sees(t.Share) {
-			x.file.Topics = append(x.file.Topics, clusterfile.TopicOf(t, clusterfile.ListingOf(x.facts.GetTopicListings()[t.Name])))
+	for _, t := range x.Topics {
+		if x.sees(t.Share) {
+			x.file.Topics = append(x.file.Topics, clusterfile.TopicOf(t, clusterfile.ListingOf(x.Files.GetTopicListings()[t.Name])))
 			x.instances[id{topicKind, t.Name}], x.topics[t.Name] = t.ID.String(), t
 		}
 	}
+}
+
+func (x *Cluster) readTables(ctx context.Context, c *client.Client) error {
 	tables, err := c.Tables(ctx)
 	for i := range tables {
 		if x.instances[id{topicKind, tables[i].Topic}] == "" {
@@ -134,14 +124,14 @@ func (x *Cluster) readTopics(ctx context.Context, c *client.Client) error {
 }
 
 func (x *Cluster) readGroups(ctx context.Context, c *client.Client) error {
-	if !x.rights.SeesAll() {
+	if !x.Rights.SeesAll() {
 		return nil
 	}
-	for _, g := range x.access.Groups {
-		x.file.Groups = append(x.file.Groups, clusterfile.GroupOf(g, x.facts.GetAccounts()[g.Name]))
-		x.instances[id{groupKind, g.Name}] = fmt.Sprint(x.facts.GetGroupIds()[g.Name])
+	for _, g := range x.Groups {
+		x.file.Groups = append(x.file.Groups, clusterfile.GroupOf(g, x.Files.GetAccounts()[g.Name]))
+		x.instances[id{groupKind, g.Name}] = fmt.Sprint(x.Files.GetGroupIds()[g.Name])
 	}
-	for _, b := range x.access.Bindings {
+	for _, b := range x.Bindings {
 		x.file.Bindings = append(x.file.Bindings, clusterfile.BindingOf(b))
 	}
 	issuers, err := c.AgentIssuers(ctx)
@@ -152,7 +142,7 @@ func (x *Cluster) readGroups(ctx context.Context, c *client.Client) error {
 }
 
 func (x *Cluster) readBelongings(ctx context.Context, c *client.Client) error {
-	if !x.rights.SeesAll() {
+	if !x.Rights.SeesAll() {
 		return nil
 	}
 	x.belongings, x.registry.bytes = map[string]string{}, map[string]int64{}
@@ -185,7 +175,7 @@ func (x *Cluster) readBelongings(ctx context.Context, c *client.Client) error {
 }
 
 func (x *Cluster) readUsers(ctx context.Context, c *client.Client) error {
-	if !x.rights.SeesAll() {
+	if !x.Rights.SeesAll() {
 		return nil
 	}
 	all, err := c.Users(ctx, "")
@@ -204,7 +194,7 @@ func (x *Cluster) readUsers(ctx context.Context, c *client.Client) error {
 }
 
 func (x *Cluster) readRules(ctx context.Context, c *client.Client) error {
-	if !x.rights.SeesAll() {
+	if !x.Rights.SeesAll() {
 		return nil
 	}
 	all, err := c.ACLs(ctx, "")
@@ -252,18 +242,18 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 		return wanted(g.Share) && !x.leaveOut(grants.HasEnded(g.Grant()), "grant", g.Name, "it has expired")
 	})
 	hosts := map[string]string{}
-	for _, b := range x.access.Bindings {
+	for _, b := range x.Bindings {
 		hosts[b.Name] = b.Host
 	}
 	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool {
-		_, joined := slices.BinarySearch(x.facts.GetJoinedBindings(), b.Name)
+		_, joined := slices.BinarySearch(x.Files.GetJoinedBindings(), b.Name)
 		x.leaveOut(!joined && b.Grant.Group != "" && len(b.Grant.IDPrefixes) == 0, "the empty id_prefixes of binding", b.Name, "a file can't say so: apply sets GROUP-")
 		if host := hosts[b.Name]; host != "" {
 			return !x.leaveOut(true, "binding", b.Name, "its server joins with a code: "+serverCommand(b.Grant.Group, host))
 		}
 		return !x.leaveOut(joined, "binding", b.Name, "a join token has made it")
 	})
-	for _, s := range x.mirrors.followed {
+	for _, s := range x.Mirrors.GetFollowed() {
 		source := s.GetSource()
 		x.leaveOut(len(only) == 0 && source.GetOffsets(), "the followed offsets of", source.GetKafka(), "only isthmus consumer-group follow sets that")
 		for _, p := range source.GetPatterns() {
@@ -287,7 +277,7 @@ func those[T any](all []T, keep func(T) bool) []T {
 
 // missing says that there is no such object, and suggests a similar name. That search is slow, so it waits until the text is shown.
 func (x *Cluster) missing(w world, i id) error {
-	return missingError{w, i, cli.Sight(x.rights.SeesAll())}
+	return missingError{w, i, cli.Sight(x.Rights.SeesAll())}
 }
 
 type missingError struct {

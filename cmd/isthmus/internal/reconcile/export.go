@@ -13,7 +13,7 @@ import (
 // LeaveOutDerived removes from an export what apply derives, so that the file fits a cluster with another bucket.
 func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
 	var home client.Share
-	shares.InDefaultBucket(&home, x.access.Shares)
+	shares.InDefaultBucket(&home, x.Shares)
 	usual := clusterfile.ShareOf(home, clusterfile.Listing{})
 	for i := range f.Shares {
 		s := &f.Shares[i]
@@ -32,10 +32,10 @@ func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
 func (x *Cluster) isDerived(r *role) bool {
 	if x.granted == nil {
 		x.granted = map[id]bool{}
-		for _, g := range slices.Concat(x.access.Grants, x.access.Offers) {
+		for _, g := range slices.Concat(x.Grants, x.Offers) {
 			x.granted[roleID(g.Share, g.Group, g.Access)] = true
 		}
 	}
-	usual := cloudsetup.BucketRoleName(client.BucketRoleFacts{Cluster: x.name, Share: client.Share{Name: r.share}, Group: r.Group, Access: r.Role.Role})
-	return x.granted[r.id()] && cloudsetup.RoleName(r.ARN) == usual && r.ExternalID == x.name+"/"+r.Group
+	usual := cloudsetup.BucketRoleName(client.BucketRoleFacts{Cluster: x.Status.Cluster, Share: client.Share{Name: r.share}, Group: r.Group, Access: r.Role.Role})
+	return x.granted[r.id()] && cloudsetup.RoleName(r.ARN) == usual && r.ExternalID == x.Status.Cluster+"/"+r.Group
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -12,8 +13,8 @@ import (
 
 func TestExportMarksTheBindingOfAJoinToken(t *testing.T) {
 	x := &Cluster{
-		facts: &controlpb.FileFactsResponse{JoinedBindings: []string{"joined"}},
-		file:  clusterfile.File{Bindings: []clusterfile.Binding{{Name: "joined"}, {Name: "typed"}}},
+		Cluster: reading.Cluster{Files: &controlpb.FileFactsResponse{JoinedBindings: []string{"joined"}}},
+		file:    clusterfile.File{Bindings: []clusterfile.Binding{{Name: "joined"}, {Name: "typed"}}},
 	}
 	f, err := x.Export(nil)
 	if err != nil || len(f.Bindings) != 1 || f.Bindings[0].Name != "typed" {

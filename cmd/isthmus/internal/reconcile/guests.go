@@ -16,7 +16,7 @@ import (
 // invitation, and the entries that would give it access before that are refused.
 
 func (x *Cluster) isGuest(group string) bool {
-	_, is := x.access.Guest(group)
+	_, is := x.Guest(group)
 	return is
 }
 
@@ -147,7 +147,7 @@ func (p *Plan) whyGuestKeeps(x object) string {
 // guestsWithoutUsers returns the guests of the files that had no user before the plan, and that it doesn't invite.
 func (p *Plan) guestsWithoutUsers() []string {
 	return those(slices.Sorted(maps.Keys(p.partners.guests)), func(guest string) bool {
-		return p.cluster.rights.SeesAll() && p.cluster.isGuest(guest) && p.revoked[guest] == "" &&
+		return p.cluster.Rights.SeesAll() && p.cluster.isGuest(guest) && p.revoked[guest] == "" &&
 			!slices.ContainsFunc(p.Partners, func(x *Partner) bool { return x.wish.Group == guest && x.Command != "" }) &&
 			!slices.ContainsFunc(p.cluster.file.Users, func(u clusterfile.User) bool { return slices.Contains(u.Groups, guest) })
 	})

@@ -35,7 +35,7 @@ func (e partnersExport) guestsTerms(t partners.Terms, index partsIndex) partners
 
 // describeAgents adds to a guest's entry what the first of its bindings says, as far as an entry can.
 func (e partnersExport) describeAgents(entry *clusterfile.Partner) {
-	for _, b := range e.access.Bindings {
+	for _, b := range e.AccessConfig.Bindings {
 		if b.Group != entry.Name {
 			continue
 		}
@@ -58,7 +58,7 @@ func (e partnersExport) takeOutGuests(f *clusterfile.File) {
 		f.Shares[i].Roles = those(s.Roles, func(r clusterfile.Role) bool { return !e.isGuest(r.Group) })
 	}
 	gone := map[string]bool{}
-	for _, g := range e.access.Guests {
+	for _, g := range e.AccessConfig.Guests {
 		gone[g.Group] = !slices.ContainsFunc(f.Partners, func(p clusterfile.Partner) bool { return p.Name == g.Group })
 	}
 	f.Groups = those(f.Groups, func(g clusterfile.Group) bool {

@@ -102,7 +102,7 @@ func (x *grant) complete(p *Plan, old object) error {
 	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || was.Group != x.Group {
 		return nil
 	}
-	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && sameUse(was, x) &&
+	approved := p.cluster.Files.GetGrantOrigins()[x.Name] != "" && sameUse(was, x) &&
 		grants.TopicsOf(was.Grant.Grant()) == grants.TopicsOf(x.Grant.Grant()) && was.Create == x.Create
 	switch {
 	case x.Omits("until"):
@@ -133,7 +133,7 @@ func (x *grant) check(p *Plan, _ *Change) error {
 	case in != "" && in != x.Share:
 		return x.Faultf("share", "topic %s is in share %s, so this grant would open share %s and not that topic", x.Topic, in, x.Share)
 	}
-	if origin := p.cluster.facts.GetGrantOrigins()[x.Name]; origin != "" {
+	if origin := p.cluster.Files.GetGrantOrigins()[x.Name]; origin != "" {
 		p.warn(x.Faultf("", "this replaces what was approved by %s", origin))
 	}
 	if p.cluster.offers[x.Name] != nil && p.actsFor(x.Group) {
@@ -172,7 +172,7 @@ func (x *binding) ties(world) ties {
 }
 
 func (x *binding) complete(p *Plan, _ object) error {
-	err := x.CheckCluster(p.cluster.name)
+	err := x.CheckCluster(p.cluster.Status.Cluster)
 	x.Grant.Cluster = ""
 	return err
 }

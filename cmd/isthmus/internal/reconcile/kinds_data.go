@@ -27,14 +27,14 @@ func (x *share) ties(world) ties { return ties{} }
 func (x *share) complete(p *Plan, old object) error {
 	switch was, exists := old.(*share); {
 	case x.Bucket != "":
-		if note := shares.MissingKey(x.Share.Share(), p.cluster.access.Shares); note != "" && !exists && x.Omits("kms_key") {
+		if note := shares.MissingKey(x.Share.Share(), p.cluster.Shares); note != "" && !exists && x.Omits("kms_key") {
 			p.warn(x.Faultf("", "%s. Write the key as kms_key too, or the next apply removes it", note))
 		}
 	case exists:
 		x.Bucket, x.Region, x.KMSKey, x.Account = was.Bucket, cmp.Or(x.Region, was.Region), cmp.Or(x.KMSKey, was.KMSKey), cmp.Or(x.Account, was.Account)
 	default:
 		s := x.Share.Share()
-		if !shares.InDefaultBucket(&s, p.cluster.access.Shares) {
+		if !shares.InDefaultBucket(&s, p.cluster.Shares) {
 			return x.Faultf("bucket", "a new share needs one, and %w", p.cluster.missing(p.cluster.objects, x.id()))
 		}
 		x.Bucket, x.Region, x.KMSKey, x.Account = s.Bucket, s.Region, s.KMSKey, s.Account
@@ -260,7 +260,7 @@ func (x *tableObject) check(p *Plan, c *Change) error {
 	if was, exists := c.old.(*tableObject); exists {
 		c.lose(topics.LossOfTable(x.Topic, time.Duration(was.Retention), time.Duration(x.Retention)))
 	}
-	if least := time.Duration(p.cluster.facts.GetMinTableFreshnessMs()) * time.Millisecond; x.Settings().Freshness < least {
+	if least := time.Duration(p.cluster.Files.GetMinTableFreshnessMs()) * time.Millisecond; x.Settings().Freshness < least {
 		return x.Faultf("freshness", "it must be at least %s", least)
 	}
 	return nil

@@ -5,13 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
@@ -28,18 +26,13 @@ import (
 type knownMirrors struct {
 	byTopic map[string]*mirrorpb.Mirror // without the promoted ones
 	foreign map[string]string           // by source: a mirror in a share that the caller doesn't see
-	groups  []*controlpb.MirrorGroup
 
 	failedOver map[string]*mirrorpb.Mirror // by topic, while their sources are watched
-	followed   []*mirrorpb.SourceStatus
 }
 
-func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
-	all, err := c.ListMirrors(ctx, "")
-	x.reach = reach.From(x.access, mirrortext.OfAll(all.GetMirrors()), time.Now())
-	x.mirrors.byTopic, x.mirrors.foreign = map[string]*mirrorpb.Mirror{}, map[string]string{}
-	x.mirrors.groups, x.mirrors.followed, x.mirrors.failedOver = all.GetGroups(), all.GetFollowed(), map[string]*mirrorpb.Mirror{}
-	for _, s := range all.GetMirrors() {
+func (x *Cluster) addMirrors() {
+	x.mirrors = knownMirrors{byTopic: map[string]*mirrorpb.Mirror{}, foreign: map[string]string{}, failedOver: map[string]*mirrorpb.Mirror{}}
+	for _, s := range x.Mirrors.GetMirrors() {
 		if m := s.GetMirror(); !x.sees(s.GetShare()) {
 			x.mirrors.foreign[mirroring.Name(m.GetSource())] = s.GetTopic()
 		} else if m.GetState() != mirrorpb.State_STATE_PROMOTED {
@@ -53,7 +46,6 @@ func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
 			x.file.Topics[i].SetMirror(m)
 		}
 	}
-	return err
 }
 
 // depth is the number of mirrors in a row that end at an object's topic. It orders objects before their kinds do, because a mirror needs
@@ -93,7 +85,7 @@ func (x *topicObject) completeFilter(p *Plan, old object) error {
 	if isMirror(old) {
 		f.SecretFingerprint = cmp.Or(f.SecretFingerprint, old.(*topicObject).Mirror.Filter.Proto().GetSecretFingerprint())
 	}
-	has, err := mirrors.Fingerprint(p.cluster.mirrors.groups, x.Mirror.Group)
+	has, err := mirrors.Fingerprint(p.cluster.Mirrors.GetGroups(), x.Mirror.Group)
 	if f.SecretFingerprint = cmp.Or(f.SecretFingerprint, has); f.SecretFingerprint == "" {
 		return f.Fault("hash", err)
 	}
@@ -125,7 +117,7 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 			p.warn(x.Mirror.Faultf("group", "%s", text))
 		}
 	}
-	runs := slices.ContainsFunc(p.cluster.mirrors.groups, func(g *controlpb.MirrorGroup) bool { return g.GetName() == x.Mirror.Group })
+	runs := slices.ContainsFunc(p.cluster.Mirrors.GetGroups(), func(g *controlpb.MirrorGroup) bool { return g.GetName() == x.Mirror.Group })
 	if !runs && c.old == nil && x.Mirror.Inside() && !p.actsFor(x.Mirror.Group) {
 		p.warn(x.Mirror.Faultf("group", "you see no running agent of group %s with the role mirror: unless a binding gives it that role, the cluster refuses the mirror", x.Mirror.Group))
 	}

@@ -206,7 +206,7 @@ func (x *partnerTopic) keepOmitted(was *partnerTopic) {
 // keepEnd follows the rules of grants. But the grant of an invitation is no approval here, because the files make those themselves.
 func (x *partnerTopic) keepEnd(p *Plan, was *partnerTopic) {
 	g := was.terms[0].Grant
-	requested := strings.HasPrefix(p.cluster.facts.GetGrantOrigins()[g.Name], "request ")
+	requested := strings.HasPrefix(p.cluster.Files.GetGrantOrigins()[g.Name], "request ")
 	switch {
 	case x.keepsEnd:
 		x.Until = was.Until
@@ -244,7 +244,7 @@ func (x *partnerTopic) isUnsettled(p *Plan) bool {
 	showsMore := first.Void || (x.Filter != nil && first.Mirror.Filter != nil && first.Mirror.Filter.Older == mirrortext.OlderPresent)
 	twoWays := slices.ContainsFunc(x.terms, func(t partners.Topic) bool { return !t.Ended && t.Grant.Topic != first.Grant.Topic })
 	otherAccount := x.account.ID != "" && x.account.ID != has.ID && (has.ID != "" || !p.partners.bound[x.group])
-	otherAgents := p.partners.view.LacksBinding(x.group, p.partners.guests[x.group])
+	otherAgents := planner.LacksBinding(p.partners.view, x.group, p.partners.guests[x.group])
 	return showsMore || twoWays || otherAccount || otherAgents || p.partners.regranted[x.group] || p.labels.isChanging(x)
 }
 

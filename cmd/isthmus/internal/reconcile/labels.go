@@ -55,7 +55,7 @@ func storedLabels(facts *controlpb.FileFactsResponse) map[labelKey]*controlpb.La
 
 func newLabels(c *Cluster, sources []*clusterfile.Source, options Options) (*labels, error) {
 	l := &labels{
-		cluster: c, stored: storedLabels(c.facts), kept: map[labelKey]bool{}, nameOf: map[*clusterfile.Source]string{}, names: map[string]bool{}, prefixes: map[string]bool{},
+		cluster: c, stored: storedLabels(c.Files), kept: map[labelKey]bool{}, nameOf: map[*clusterfile.Source]string{}, names: map[string]bool{}, prefixes: map[string]bool{},
 		takenOver: labelChanges{},
 	}
 	l.keepRevoked()
@@ -160,7 +160,7 @@ func (l *labels) canHave(x object) bool {
 	if a, is := x.(*authorizer); (is && a.mode() == acl.Off) || x.id().kind.lasts() || l.cluster.terraforms[x.id()] {
 		return false
 	}
-	return l.cluster.rights.Decides(l.keyOf(x).share) && x.id() != id{shareKind, topic.DefaultShare}
+	return l.cluster.Rights.Decides(l.keyOf(x).share) && x.id() != id{shareKind, topic.DefaultShare}
 }
 
 // labelChanges are the labels to set and to remove.
@@ -181,7 +181,7 @@ func (l *labels) stale() labelChanges {
 	}
 	for key, label := range gone {
 		stays := l.kept[key] || partnerTopicIn(key) != nil // see labelPartners
-		if l.cluster.rights.Decides(key.share) && !stays && (l.covers(label.GetFile()) || len(gone) > len(l.cluster.objects)) {
+		if l.cluster.Rights.Decides(key.share) && !stays && (l.covers(label.GetFile()) || len(gone) > len(l.cluster.objects)) {
 			changes.drop(key)
 		}
 	}

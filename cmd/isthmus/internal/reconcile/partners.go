@@ -39,7 +39,7 @@ type Partner struct {
 // knownPartners is what a plan knows about partners beyond its objects. It is empty if the files have none, and never had.
 type knownPartners struct {
 	planner   planner.Planner
-	view      planner.View
+	view      *mirrors.Cluster
 	terms     map[string]partners.Terms
 	accounts  map[string]client.Account       // that the files name
 	guests    map[string]*client.InvitedGuest // that the files name
@@ -72,7 +72,7 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 	if k.regranted = map[string]bool{}; len(needed) == 0 {
 		return nil
 	}
-	if k.view, err = planner.Look(ctx, o); err != nil {
+	if k.view, err = mirrors.From(ctx, p.cluster.Cluster, planner.Parts...); err != nil {
 		return fmt.Errorf("read the partners: %w", err)
 	}
 	k.planner = planner.Planner{O: o, Cmd: p.options.Cmd, Cloud: setup.ForFiles()}
@@ -82,17 +82,17 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 			k.bound[group] = true
 		}
 	}
-	for _, t := range partners.Read(k.view.Facts()) {
+	for _, t := range partners.Read(k.view.Partners()) {
 		k.terms[t.Group] = t
 	}
 	for _, x := range needed {
 		if _, known := k.terms[x.group]; !known {
-			k.terms[x.group] = partners.Of(k.view.Facts(), x.group)
+			k.terms[x.group] = partners.Of(k.view.Partners(), x.group)
 		}
 	}
 	for i, x := range unwanted { // its grant may be gone while its mirror or role is left, or the reverse
 		lacksMirror := func(t partners.Topic) bool {
-			return t.Grant.Access == x.access && k.view.SourceOfMissingMirror(t.Grant) == x.name
+			return t.Grant.Access == x.access && planner.SourceOfMissingMirror(k.view, t.Grant) == x.name
 		}
 		if p.labels.isChanging(x) || slices.ContainsFunc(k.terms[x.group].Topics, lacksMirror) {
 			p.cluster.objects[i] = x
@@ -231,7 +231,7 @@ var inFiles = strings.NewReplacer(
 )
 
 // planPartner refuses a plan that needs a flag which the caller hasn't given.
-func (p *Plan) planPartner(ctx context.Context, v planner.View, w planner.Wish) (*planner.Plan, error) {
+func (p *Plan) planPartner(ctx context.Context, v *mirrors.Cluster, w planner.Wish) (*planner.Plan, error) {
 	plan, err := p.partners.planner.Plan(ctx, v, w)
 	if err != nil {
 		return nil, errors.New(inFiles.Replace(err.Error()))

@@ -10,8 +10,10 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
@@ -19,8 +21,9 @@ import (
 // applyPartners changes the partners' terms. One that fails doesn't stop the others, whose access may have to end.
 func (p *Plan) applyPartners(ctx context.Context, o *cli.Operator, done map[id]bool) error {
 	var faults []error
+	now := reading.New(o.Client)
 	for _, x := range p.Partners {
-		if err := p.applyPartner(ctx, o, x, done); err != nil {
+		if err := p.applyPartner(ctx, o, &now, x, done); err != nil {
 			if faults = append(faults, fmt.Errorf("partner %s: %w", x.wish.Group, err)); ctx.Err() != nil {
 				break
 			}
@@ -29,8 +32,8 @@ func (p *Plan) applyPartners(ctx context.Context, o *cli.Operator, done map[id]b
 	return errors.Join(faults...)
 }
 
-func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, x *Partner, done map[id]bool) error {
-	plan, err := p.planAgain(ctx, o, x.wish)
+func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, now *reading.Cluster, x *Partner, done map[id]bool) error {
+	plan, err := p.planAgain(ctx, o, now, x.wish)
 	if err != nil {
 		return err
 	}
@@ -63,12 +66,18 @@ func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, x *Partner, do
 	return errors.Join(failed, shown, ended.send(context.WithoutCancel(ctx), o.Client))
 }
 
+// changedByPartners are the parts that one partner's plan can change for the next, which could otherwise take the same name for a grant,
+// or delete a mirror that has got another reader.
+const changedByPartners = reading.AccessConfig | reading.Mirrors | reading.Reach | reading.Topics | reading.Invitations | reading.Accounts
+
 // planAgain plans for the cluster as it is now, which the sketch has only assumed.
-func (p *Plan) planAgain(ctx context.Context, o *cli.Operator, w planner.Wish) (*planner.Plan, error) {
-	v, err := planner.Look(ctx, o)
+func (p *Plan) planAgain(ctx context.Context, o *cli.Operator, now *reading.Cluster, w planner.Wish) (*planner.Plan, error) {
+	now.Forget(changedByPartners)
+	v, err := mirrors.From(ctx, *now, planner.Parts...)
 	if err != nil {
 		return nil, err
 	}
+	*now = v.Cluster
 	plan, err := p.planPartner(ctx, v, w)
 	if err != nil {
 		return nil, err
@@ -118,12 +127,12 @@ func (x *Partner) show(o *cli.Operator, plan *planner.Plan) error {
 // keep their output.
 func (p *Plan) missingServers() (commands []string) {
 	joined := map[[2]string]bool{}
-	for _, b := range p.cluster.access.Bindings {
+	for _, b := range p.cluster.Bindings {
 		joined[[2]string{b.Group, b.Host}] = true
 	}
 	for _, group := range slices.Sorted(maps.Keys(p.partners.servers)) {
 		for _, host := range p.partners.servers[group] {
-			if !joined[[2]string{group, strings.ToLower(host)}] && p.revoked[group] == "" && p.cluster.rights.SeesAll() {
+			if !joined[[2]string{group, strings.ToLower(host)}] && p.revoked[group] == "" && p.cluster.Rights.SeesAll() {
 				commands = append(commands, serverCommand(group, host))
 			}
 		}

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
@@ -23,7 +23,7 @@ import (
 // partnersExport turns the plain entries of an export into entries of partners.
 type partnersExport struct {
 	*Cluster
-	view    planner.View
+	view    *mirrors.Cluster
 	plain   world               // the objects of the export
 	inShare map[id][]id         // by share: its topics, grants and roles
 	servers map[string][]string // by group
@@ -32,20 +32,20 @@ type partnersExport struct {
 
 // ExportPartners gives each partner an entry in place of its parts, if that entry expands to exactly those. LeftOut names the others.
 // Without all, it does so only for guests.
-func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *clusterfile.File, all bool) (err error) {
-	if !all && len(x.access.Guests) == 0 {
+func (x *Cluster) ExportPartners(ctx context.Context, f *clusterfile.File, all bool) (err error) {
+	if !all && len(x.Guests) == 0 {
 		return nil
 	}
 	e := partnersExport{Cluster: x, plain: world{}, inShare: map[id][]id{}, servers: map[string][]string{}, bound: map[string]bool{}}
 	for _, b := range f.Bindings {
 		e.bound[b.Grant.Group] = true
 	}
-	for _, b := range x.access.Bindings {
+	for _, b := range x.Bindings {
 		if b.Host != "" {
 			e.servers[b.Group] = bindings.SortedNames(append(e.servers[b.Group], b.Host))
 		}
 	}
-	if e.view, err = planner.Look(ctx, o); err != nil {
+	if e.view, err = mirrors.From(ctx, x.Cluster, planner.Parts...); err != nil {
 		return fmt.Errorf("read the partners: %w", err)
 	}
 	for _, object := range objectsOf(&clusterfile.File{Shares: f.Shares, Groups: f.Groups, Topics: f.Topics, Tables: f.Tables, Grants: f.Grants}) {
@@ -53,7 +53,7 @@ func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *cluste
 		e.plain[object.id()], e.inShare[in] = object, append(e.inShare[in], object.id())
 	}
 	index, taken := x.indexParts(e.view.AccessConfig), map[id]bool{}
-	for _, t := range partners.Read(e.view.Facts()) {
+	for _, t := range partners.Read(e.view.Partners()) {
 		t.Topics = those(t.Topics, func(term partners.Topic) bool { return !term.Ended && term.Grant.CopyOf == "" })
 		if t.Guest != "" {
 			t = e.guestsTerms(t, index)
@@ -83,7 +83,7 @@ func (e partnersExport) isPartner(t partners.Terms, index partsIndex) bool {
 	if t.Invited || t.Guest != "" || len(index.joined[t.Group])+len(e.servers[t.Group]) > 0 {
 		return true
 	}
-	if !e.rights.SeesAll() { // an owner sees no bindings
+	if !e.Rights.SeesAll() { // an owner sees no bindings
 		return t.Account.ID != ""
 	}
 	return e.bound[t.Group] && slices.ContainsFunc(t.Topics, partners.Topic.IsCopy)

@@ -70,7 +70,7 @@ func (l *labels) mark(changes labelChanges, x *partnerTopic, state string) {
 		label.Instance += onlyNamed
 	}
 	mayReplace := x.owned || have == nil || l.covers(have.GetFile()) || have.GetFile() == unnamedFile
-	if label.GetFile() != "" && l.cluster.rights.Decides(key.share) && mayReplace && !proto.Equal(label, have) {
+	if label.GetFile() != "" && l.cluster.Rights.Decides(key.share) && mayReplace && !proto.Equal(label, have) {
 		changes[key], l.stored[key] = label, label
 	}
 }
@@ -87,7 +87,7 @@ func (p *Plan) labelPartners(changes labelChanges) {
 	}
 	for key, label := range l.stored {
 		x := partnerTopicIn(key)
-		if x == nil || !l.covers(label.GetFile()) || !l.cluster.rights.Decides(key.share) || named[key] || l.kept[key] || p.revoked[x.group] != "" {
+		if x == nil || !l.covers(label.GetFile()) || !l.cluster.Rights.Decides(key.share) || named[key] || l.kept[key] || p.revoked[x.group] != "" {
 			continue
 		}
 		if have, exists := p.cluster.objects[x.id()].(*partnerTopic); !exists || have.share != key.share {
@@ -95,7 +95,7 @@ func (p *Plan) labelPartners(changes labelChanges) {
 		}
 	}
 	for _, x := range p.released {
-		if key := l.keyOf(x); l.cluster.rights.Decides(key.share) {
+		if key := l.keyOf(x); l.cluster.Rights.Decides(key.share) {
 			changes.drop(key)
 		}
 	}

@@ -23,7 +23,7 @@ func (c *Cluster) indexParts(w client.AccessConfig) partsIndex {
 	x := partsIndex{map[[3]string][]id{}, map[string][]id{}, map[string][]id{}}
 	altered := map[string]bool{}
 	for _, b := range w.Bindings {
-		if _, invited := slices.BinarySearch(c.facts.GetInvitedBindings(), b.Name); invited {
+		if _, invited := slices.BinarySearch(c.Files.GetInvitedBindings(), b.Name); invited {
 			group := cmp.Or(append([]string{b.Group}, b.Member...)...)
 			x.joined[group], altered[group] = append(x.joined[group], id{bindingKind, b.Name}), altered[group] || !isAsJoined(b)
 		}

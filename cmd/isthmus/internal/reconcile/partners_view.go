@@ -3,21 +3,21 @@ package reconcile
 import (
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // viewOf returns what the planner will see once the plain entries are applied.
-func (p *Plan) viewOf(after world) planner.View {
+func (p *Plan) viewOf(after world) *mirrors.Cluster {
 	v := p.partners.view
 	var put []topic.Topic
 	for _, c := range p.Changes {
 		x, is := c.object().(*topicObject)
 		if is && c.Action == Delete {
-			v.Cluster = v.Without(x.Name)
+			v = v.Without(x.Name)
 		} else if is {
 			t, _ := v.Topic(x.Name) // a new topic gets no partitions, so nobody asks for its offsets
 			t.Name, t.Share = x.Name, x.Share
@@ -27,7 +27,7 @@ func (p *Plan) viewOf(after world) planner.View {
 			put = append(put, t)
 		}
 	}
-	v.Cluster = v.With(p.changeFacts(v.Reach.Facts, after), put...)
+	v = v.With(p.changeFacts(v.Reach.Facts, after), put...)
 	v.Rights.Admin = v.Rights.Admin || p.onlyViews()
 	return v
 }

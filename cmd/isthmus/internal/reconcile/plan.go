@@ -305,11 +305,11 @@ func (p *Plan) split() (early, late []*Change) {
 
 // onlyViews reports whether the plan shows what an admin's run would do.
 func (p *Plan) onlyViews() bool {
-	return p.options.OnlyShow && p.cluster.rights.View && !p.cluster.rights.Admin
+	return p.options.OnlyShow && p.cluster.Rights.View && !p.cluster.Rights.Admin
 }
 
 // actsFor reports whether a grant for a group takes effect without its consent.
-func (p *Plan) actsFor(group string) bool { return p.cluster.rights.ActsFor(group) || p.onlyViews() }
+func (p *Plan) actsFor(group string) bool { return p.cluster.Rights.ActsFor(group) || p.onlyViews() }
 
 // check checks the rights of the caller, and each change by itself.
 func (p *Plan) check() error {
@@ -317,7 +317,7 @@ func (p *Plan) check() error {
 	for _, c := range p.Changes {
 		x := &step{of: []object{c.object()}}
 		switch in := c.object().ties(p.after).share; {
-		case p.cluster.rights.Decides(in) || p.onlyViews():
+		case p.cluster.Rights.Decides(in) || p.onlyViews():
 			if wanted, is := c.wanted.(checker); is {
 				faults.Add(wanted.check(p, c))
 			}
@@ -356,7 +356,7 @@ func (p *Plan) warn(what error) {
 // warnOfNewGroups warns of names that may be typos. It is enough to name a group to create it.
 func (p *Plan) warnOfNewGroups() {
 	known := world{}
-	for _, name := range slices.Concat(cli.GroupsOf(p.cluster.access), p.cluster.agentGroups) {
+	for _, name := range slices.Concat(cli.GroupsOf(p.cluster.AccessConfig), p.cluster.agentGroups()) {
 		known[id{groupKind, name}] = nil
 	}
 	for _, c := range p.named {

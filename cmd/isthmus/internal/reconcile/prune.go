@@ -75,7 +75,7 @@ func holdsRecords(k kind) bool { return k == topicKind || k == tableKind || k ==
 func (p *Plan) whyKept(x object) string {
 	i := x.id()
 	a, isAuthorizer := x.(*authorizer)
-	switch origin := p.cluster.facts.GetGrantOrigins()[i.name]; {
+	switch origin := p.cluster.Files.GetGrantOrigins()[i.name]; {
 	case i.kind == grantKind && origin != "":
 		return fmt.Sprintf("it was approved by %s; isthmus grant delete %s removes it", origin, i.name)
 	case i.kind == groupKind && p.cluster.belongings[i.name] != "":

@@ -62,7 +62,7 @@ func (x *Cluster) copyState() (_ Copy, lacks map[id]bool) {
 			}
 		}
 	}
-	elect := &controlpb.ElectCommand{Term: 2, Rules: control.Rules, Limits: x.facts.GetLimits()}
+	elect := &controlpb.ElectCommand{Term: 2, Rules: control.Rules, Limits: x.Files.GetLimits()}
 	state.Apply(&controlpb.Command{Time: time.Now().UnixMilli(), Op: &controlpb.Command_Elect{Elect: elect}})
 	return state, lacks
 }
@@ -101,7 +101,7 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 
 // sign adds to a command what the leader would add about the caller.
 func (p *Plan) sign(s *step) {
-	c, r := s.command, p.cluster.rights
+	c, r := s.command, p.cluster.Rights
 	if w := c.GetChangeWalls(); w != nil && !r.Admin && !p.onlyViews() {
 		w.Own, w.Member = r.Own, r.Member
 	}

@@ -22,8 +22,8 @@ func Rehearse(ctx context.Context, o *cli.Operator, steps []setup.Step) error {
 	if err := askAbout(ctx, o, steps); err != nil {
 		return err
 	}
-	x, err := read(ctx, o.Client, (*Cluster).readCaller, (*Cluster).readShares, (*Cluster).readTopics, (*Cluster).readMirrors, (*Cluster).readGroups)
-	if err != nil || x.access.Open { // the copy would demand grants that this cluster may not
+	x, err := read(ctx, o.Client, (*Cluster).readTables, (*Cluster).readGroups)
+	if err != nil || x.Open { // the copy would demand grants that this cluster may not
 		return err
 	}
 	state, _ := x.copyState()

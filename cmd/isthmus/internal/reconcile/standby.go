@@ -47,7 +47,7 @@ func (p *Plan) forStandby(file *clusterfile.File) *clusterfile.File {
 
 // warnOfPattern warns of a new topic that takes the name of a future mirror. It may be meant, as in a migration.
 func (p *Plan) warnOfPattern(t *clusterfile.Topic) {
-	for _, f := range p.cluster.mirrors.followed {
+	for _, f := range p.cluster.Mirrors.GetFollowed() {
 		if x := mirroring.PatternOf(f.GetSource(), t.Name); x.GetName() == "*" && (x.GetCreates() || f.GetSource().GetOffsets()) {
 			p.warn(t.Faultf("", "this creates an ordinary topic, so %s/%s can't get a mirror with that name. In a standby, create the mirror first",
 				f.GetSource().GetKafka(), t.Name))

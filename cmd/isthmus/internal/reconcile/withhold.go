@@ -16,8 +16,8 @@ import (
 
 // revokedGroups returns, by group, the reason for withholding its access.
 func (x *Cluster) revokedGroups() map[string]string {
-	all, m := map[string]string{}, x.reach.Map()
-	for _, r := range x.access.Revocations {
+	all, m := map[string]string{}, x.Reach
+	for _, r := range x.Revocations {
 		if at, revoked := m.Revoked(r.Group); revoked {
 			all[r.Group] = fmt.Sprintf("group %s was revoked on %s; isthmus revoke %[1]s --undo gives its access back", r.Group, words.ShortDay(at))
 		}
@@ -85,7 +85,7 @@ func (p *Plan) withholdFrom(x *binding, old object) (why string) {
 
 // keepRevoked keeps the labels of what an undo may bring back, also if the files no longer name it.
 func (l *labels) keepRevoked() {
-	for _, r := range l.cluster.access.Revocations {
+	for _, r := range l.cluster.Revocations {
 		for _, g := range r.Grants {
 			l.kept[keyOfGrant(g)] = true
 		}

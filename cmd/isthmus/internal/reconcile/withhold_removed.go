@@ -3,11 +3,13 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -50,7 +52,7 @@ func (p *Plan) whyRemoved(x, old object) string {
 	case file == "":
 		return why + "first add a line such as label: my-team to the file, and apply it"
 	}
-	if key := l.keyOf(x); !l.covers(l.fileOf(x)) && l.cluster.rights.Decides(key.share) {
+	if key := l.keyOf(x); !l.covers(l.fileOf(x)) && l.cluster.Rights.Decides(key.share) {
 		l.takenOver[key] = &controlpb.Label{Object: key.object, Instance: onlyNamed, File: file}
 	}
 	return why + "apply the files once without it, and then with it"
@@ -85,14 +87,14 @@ func (p *Plan) withholdsWithMirror(x, old object) bool {
 
 // AbandonChanges keeps the next apply from finishing an interrupted change of a partner. It could give back what has just been revoked.
 func AbandonChanges(ctx context.Context, c *client.Client, group string) error {
-	x, err := read(ctx, c, (*Cluster).readCaller)
+	x, err := reading.Of(ctx, c, reading.Files, reading.Rights)
 	if err != nil {
-		return err
+		return fmt.Errorf("read the cluster: %w", err)
 	}
 	changes := labelChanges{}
-	for key, label := range storedLabels(x.facts) {
+	for key, label := range storedLabels(x.Files) {
 		instance, begun := strings.CutPrefix(label.GetInstance(), changing)
-		if t := partnerTopicIn(key); begun && t != nil && t.group == group && x.rights.Decides(key.share) {
+		if t := partnerTopicIn(key); begun && t != nil && t.group == group && x.Rights.Decides(key.share) {
 			changes[key] = &controlpb.Label{Object: key.object, Instance: instance, File: label.GetFile()}
 		}
 	}

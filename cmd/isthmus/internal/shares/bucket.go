@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -63,15 +64,12 @@ type Bucket struct {
 
 // Open finds a share, and opens its bucket.
 func Open(ctx context.Context, o *cli.Operator, name string) (*Bucket, error) {
-	w, err := o.Client.AccessConfig(ctx)
+	c, err := reading.Of(ctx, o.Client, reading.AccessConfig, reading.Status)
 	if err != nil {
 		return nil, err
 	}
-	b := &Bucket{}
-	if b.Share, err = Find(ctx, o, w, name); err != nil {
-		return nil, err
-	}
-	if b.Status, err = o.Client.Status(ctx); err != nil {
+	b := &Bucket{Status: c.Status}
+	if b.Share, err = Find(ctx, o, c.AccessConfig, name); err != nil {
 		return nil, err
 	}
 	b.Store, err = OpenStore(ctx, b.Share)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 var start = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -29,6 +30,8 @@ type span struct {
 
 // cluster answers like a control plane with one agent, and with the findings of the present minute.
 type cluster struct {
+	overview.Source // for the calls that no report makes
+
 	problems, warnings []span
 	minute             int
 }
@@ -50,6 +53,15 @@ func (*cluster) AccessConfig(context.Context) (c client.AccessConfig, _ error)  
 func (*cluster) Meter(context.Context, time.Duration) (m client.Meter, _ error)      { return m, nil }
 func (*cluster) Reminders(context.Context) (r client.Reminders, _ error)             { return r, nil }
 func (*cluster) Activity(context.Context, int32, int32) (a client.Activity, _ error) { return a, nil }
+
+func (*cluster) Invitations(context.Context, string) (all []client.Invitation, _ error) {
+	return all, nil
+}
+func (*cluster) Tables(context.Context) (all []client.Table, _ error) { return all, nil }
+
+func (*cluster) ListMirrors(context.Context, string) (*controlpb.ListMirrorsResponse, error) {
+	return &controlpb.ListMirrorsResponse{}, nil
+}
 
 // lines runs a reporter, and returns the line of each minute. CloudWatch fails in the minutes that are lost.
 func (c *cluster) lines(t *testing.T, minutes int, lost ...int) []line {

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -71,11 +72,11 @@ For a topic named review, write isthmus access -- review, with any flags before 
 		if err != nil {
 			return err
 		}
-		facts, err := reach.Read(ctx, o.Client)
+		facts, err := reading.Of(ctx, o.Client, reading.Reach)
 		if err != nil {
 			return err
 		}
-		w, known := facts.AccessConfig, facts.Map()
+		w, known := facts.AccessConfig, facts.Reach
 		if q.Group != "" {
 			groups, err := o.Groups(ctx, w)
 			if err != nil {

@@ -14,7 +14,7 @@ import (
 
 // listPartners prints the terms of all partners, or of one group, which need not be a partner.
 func listPartners(ctx context.Context, o *cli.Operator, group string) error {
-	rights, err := overview.AskRights(ctx, o.Client)
+	rights, err := o.Client.Rights(ctx)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -55,8 +56,8 @@ func restoreGrant(ctx context.Context, o *cli.Operator, cmd *cobra.Command, name
 
 // terraformsGrants returns some grants of the cluster's access file, without their ends.
 func terraformsGrants(ctx context.Context, o *cli.Operator, wanted func(client.AccessGrant) bool) (some []client.AccessGrant, err error) {
-	owned, err := grants.TerraformsObjects(ctx, o)
-	for _, x := range owned.GetGrants() {
+	c, err := reading.Of(ctx, o.Client, reading.Terraform)
+	for _, x := range c.Files.GetAccessFile().GetGrants() {
 		if g := (client.AccessGrant{Name: x.GetName(), Group: x.GetGroup(), Share: x.GetShare(), Access: x.GetAccess(), Topic: x.GetTopic(), Prefix: x.GetPrefix()}); wanted(g) {
 			some = append(some, g)
 		}

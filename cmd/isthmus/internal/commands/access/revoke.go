@@ -89,7 +89,7 @@ and iam:DeleteRolePolicy in the bucket's account.`,
 			return err
 		}
 		if !o.Verbose {
-			o.ShowsAccessItself()
+			bucketroles.ShowsAccessItself(o)
 		}
 		if c.undo && !c.cloud.Acts(o) {
 			return errors.New("--undo opens roles at the bucket, so it works only on the command line")
@@ -97,7 +97,7 @@ and iam:DeleteRolePolicy in the bucket's account.`,
 		if c.undo {
 			return c.giveBack(ctx, o, w, group)
 		}
-		o.ClosesRolesItself()
+		bucketroles.ClosesRolesItself(o)
 		for _, access := range c.accesses {
 			if err := c.revoke(ctx, o, w, group, access); err != nil {
 				return err

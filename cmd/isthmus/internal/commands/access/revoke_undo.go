@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -26,11 +27,11 @@ func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.
 	if !found || c.accesses[0] != "" {
 		return c.giveBackTerraforms(ctx, o, group)
 	}
-	owned, err := grants.TerraformsObjects(ctx, o)
+	owned, err := reading.Of(ctx, o.Client, reading.Terraform)
 	if err != nil {
 		return err
 	}
-	bindings, back := takeBack(o, w, taken, owned)
+	bindings, back := takeBack(o, w, taken, owned.Files.GetAccessFile())
 	if _, isGuest := w.Guest(group); isGuest {
 		o.Note("this makes the guest's old passwords work again. If one has leaked, replace it first: %s", invite.PasswordCommand(group))
 	}
@@ -72,12 +73,12 @@ func (c *revokeCommand) giveBackTerraforms(ctx context.Context, o *cli.Operator,
 func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.WallChange, back []client.AccessGrant) (r revocation.Revocation, away []string, err error) {
 	ctx, cancel := context.WithTimeout(o.Life, 4*cli.Timeout)
 	defer cancel()
-	f, err := reach.Read(ctx, o.Client)
+	f, err := reading.Of(ctx, o.Client, reading.Reach)
 	if err != nil {
 		return r, nil, err
 	}
 	// Of a filter and a grant that bypasses it, the control plane refuses the later. That must not be the filter.
-	known := f.Map()
+	known := f.Reach
 	var filtered, others []client.AccessGrant
 	for _, g := range back {
 		if slices.ContainsFunc(known.Mirrors, func(m mirrortext.Mirror) bool {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 )
 
@@ -19,23 +20,19 @@ credentials, because neither agents nor the control plane may write there. The T
 		Example: "  isthmus share canary orders",
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		w, err := o.Client.AccessConfig(ctx)
+		c, err := reading.Of(ctx, o.Client, reading.AccessConfig, reading.Status)
 		if err != nil {
 			return err
 		}
-		s, err := shareObject.find(ctx, o, w, args[0])
+		s, err := shareObject.find(ctx, o, c.AccessConfig, args[0])
 		if err != nil {
 			return err
 		}
-		status, err := o.Client.Status(ctx)
+		result, err := shares.WriteCanary(ctx, c.Status.Cluster, s)
 		if err != nil {
 			return err
 		}
-		result, err := shares.WriteCanary(ctx, status.Cluster, s)
-		if err != nil {
-			return err
-		}
-		key := agent.CanaryKey(status.Cluster)
+		key := agent.CanaryKey(c.Status.Cluster)
 		return o.Print(map[string]any{"share": s.Name, "key": key, "result": result}, "", [][]any{{key, result}})
 	})
 }

@@ -99,7 +99,7 @@ const laggingGroups = 100
 
 func askWhy(ctx context.Context, o *cli.Operator, q why.Question) (a why.Answer, err error) {
 	var c why.Cluster
-	if c.Rights, err = overview.AskRights(ctx, o.Client); err != nil {
+	if c.Rights, err = o.Client.Rights(ctx); err != nil {
 		return a, err
 	}
 	if q.Group == "" {

@@ -15,7 +15,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -54,7 +53,7 @@ It needs admin.`,
 			return err
 		}
 		// The control plane's first check would name a right that isn't enough.
-		if rights, err := overview.AskRights(ctx, o.Client); err != nil {
+		if rights, err := o.Client.Rights(ctx); err != nil {
 			return err
 		} else if !rights.Admin {
 			return errors.New("following offsets needs a binding with admin (isthmus whoami shows your rights)")

@@ -60,7 +60,7 @@ partners, without its users.`,
 		if err := cluster.ExportStarts(ctx, o.Client, file); err != nil {
 			return err
 		}
-		if err := cluster.ExportPartners(ctx, o, file, partners); err != nil {
+		if err := cluster.ExportPartners(ctx, file, partners); err != nil {
 			return err
 		}
 		terraforms := cluster.TakeTerraforms(file)

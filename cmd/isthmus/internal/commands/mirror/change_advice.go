@@ -10,7 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -58,11 +58,11 @@ func adviseOnCompaction(o *cli.Operator, err error, all []*mirrorpb.Status, chan
 func copyAgain(o *cli.Operator, m mirrortext.Mirror, f *mirrortext.Filter) string {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()
-	facts, err := reach.Read(ctx, o.Client)
+	facts, err := reading.Of(ctx, o.Client, reading.Reach)
 	if err != nil {
 		o.Note("cannot tell whether %s is a partner's mirror: %v", m.Topic, err)
 	}
-	known := facts.Map()
+	known := facts.Reach
 	group := known.WithReaders(m)[0].Partner()
 	g, granted := known.Longest(client.AccessGrant{Group: group, Share: m.Share, Access: controlpb.RoleFetch, Topic: m.Topic})
 	if !granted || g.Topic != m.Topic || g.Prefix {

@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -83,20 +84,16 @@ func noteRemains(o *cli.Operator, gone []mirrortext.Mirror) {
 	}
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()
-	facts, err := reach.Read(ctx, o.Client)
+	c, err := reading.Of(ctx, o.Client, reading.Reach, reading.Rights)
 	var deleted []client.DeletedTopic
 	if err == nil {
 		deleted, err = o.Client.DeletedTopics(ctx)
-	}
-	var rights client.Rights
-	if err == nil {
-		rights, err = overview.AskRights(ctx, o.Client)
 	}
 	if err != nil {
 		o.Note("cannot tell what stays at the bucket: %v", err)
 		return
 	}
-	known := facts.Map()
+	known, rights := c.Reach, c.Rights
 	var notes []string
 	for _, m := range gone {
 		at := slices.IndexFunc(deleted, func(d client.DeletedTopic) bool { return d.Name == m.Topic })

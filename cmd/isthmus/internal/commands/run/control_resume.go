@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -52,17 +52,17 @@ func (r *resuming) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	if !rights.Admin {
 		return fmt.Errorf("%w: resuming needs a binding with admin, or a certificate of isthmus control admin-cert", client.ErrDenied)
 	}
-	facts, err := reach.Read(ctx, o.Client)
+	facts, err := reading.Of(ctx, o.Client, reading.Reach)
 	if err != nil {
 		return err
 	}
 	waits := facts.Suspension
-	if groups, err = waitingOf(o, facts, groups); err != nil {
+	if groups, err = waitingOf(o, facts.AccessConfig, groups); err != nil {
 		return err
 	}
 	people := r.people && waits.GetPeople()
 	report := resumeReport{Access: []wouldGet{}, Suspended: append([]string{}, waits.GetGroups()...), PeopleSuspended: waits.GetPeople()}
-	m := facts.Map()
+	m := facts.Reach
 	for _, group := range groups {
 		report.Access = append(report.Access, groupWouldGet(m, group))
 	}
@@ -93,7 +93,7 @@ func (r *resuming) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 }
 
 // waitingOf returns those of the named groups that are suspended. It refuses a name that may be misspelt.
-func waitingOf(o *cli.Operator, facts reach.Facts, named []string) (waiting []string, err error) {
+func waitingOf(o *cli.Operator, facts client.AccessConfig, named []string) (waiting []string, err error) {
 	all := facts.Suspension.GetGroups()
 	for _, group := range slices.Compact(slices.Sorted(slices.Values(named))) {
 		known := slices.ContainsFunc(facts.Grants, func(g client.AccessGrant) bool { return g.Group == group }) ||

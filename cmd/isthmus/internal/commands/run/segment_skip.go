@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -79,15 +80,11 @@ type unreadable struct {
 }
 
 func findUnreadable(ctx context.Context, o *cli.Operator, share string, f *skipFlags) (found unreadable, err error) {
-	w, err := o.Client.AccessConfig(ctx)
+	c, err := reading.Of(ctx, o.Client, reading.AccessConfig, reading.Status)
 	if err != nil {
 		return found, err
 	}
-	s, err := shares.Find(ctx, o, w, share)
-	if err != nil {
-		return found, err
-	}
-	status, err := o.Client.Status(ctx)
+	s, err := shares.Find(ctx, o, c.AccessConfig, share)
 	if err != nil {
 		return found, err
 	}
@@ -107,7 +104,7 @@ func findUnreadable(ctx context.Context, o *cli.Operator, share string, f *skipF
 	}
 	store, err := shares.OpenStore(ctx, s)
 	if err == nil {
-		v := verifier{client: o.Client, store: store, cluster: status.Cluster, share: s.Name, chosen: chosen, readAll: f.readAll}
+		v := verifier{client: o.Client, store: store, cluster: c.Status.Cluster, share: s.Name, chosen: chosen, readAll: f.readAll}
 		found, err = v.verify(ctx, reported)
 		err = errors.Join(err, store.Close())
 	}

@@ -13,10 +13,12 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -42,13 +44,9 @@ func viewOf(i client.Invitation) invitationView {
 
 // readInvitations returns all invitations, and the facts by which they are ready.
 func readInvitations(ctx context.Context, o *cli.Operator) ([]client.Invitation, *reach.Map, error) {
-	all, err := o.Client.Invitations(ctx, "")
-	if err != nil {
-		return nil, nil, err
-	}
-	config, err := o.Client.AccessConfig(ctx)
-	known := reach.From(config, nil, time.Now()).Map()
-	return invite.Settled(all, known), known, err
+	c, err := reading.Of(ctx, o.Client, reading.Invitations, reading.AccessConfig)
+	known := reach.From(c.AccessConfig, nil, time.Now()).Map()
+	return invite.Settled(c.Invitations, known), known, err
 }
 
 // invitationHelp says what to do about invitations, and about the roles that those which have ended have left open.
@@ -98,7 +96,7 @@ func newInviteList() *cobra.Command {
 		if err := o.Print(views, "INVITATION\tACCOUNT\tACCESS\tSHARE\tUNTIL\tPROGRESS", rows); err != nil || o.JSON {
 			return err
 		}
-		rights, err := overview.AskRights(ctx, o.Client)
+		rights, err := o.Client.Rights(ctx)
 		if help := invitationHelp(overview.Adviser{Facts: partners.Facts{Map: known}, Rights: rights}, views); err == nil && len(help) > 0 {
 			_, err = fmt.Fprint(o.Out, "\n"+overview.Join(help))
 		}
@@ -210,11 +208,11 @@ func removeUnused(ctx context.Context, x planner.Planner, i client.Invitation) e
 	if !i.Joined.IsZero() {
 		return nil
 	}
-	v, err := planner.Look(ctx, x.O)
+	v, err := mirrors.Look(ctx, x.O, planner.Parts...)
 	if err != nil {
 		return err
 	}
-	t, w := partners.Of(v.Facts(), i.Grant.Group), planner.Wish{Group: i.Grant.Group}
+	t, w := partners.Of(v.Partners(), i.Grant.Group), planner.Wish{Group: i.Grant.Group}
 	for _, term := range t.Topics {
 		g := term.Grant
 		isOwn := (t.Invited && i.Binds) || g.Name == i.Name || strings.HasPrefix(g.Name, i.Name+"-")

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
@@ -179,8 +180,8 @@ func (j *joining) readAsMember(ctx context.Context) (*reach.Map, error) {
 	if err != nil {
 		return &reach.Map{}, err
 	}
-	facts, err := reach.Read(ctx, member)
-	return facts.Map(), errors.Join(err, member.Close())
+	facts, err := reading.Of(ctx, member, reading.Reach)
+	return facts.Reach, errors.Join(err, member.Close())
 }
 
 // sayContext names the context that was saved, if one was.

@@ -42,7 +42,7 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 		if o.JSON {
 			most = 0
 		}
-		rights, err := overview.AskRights(ctx, o.Client)
+		rights, err := o.Client.Rights(ctx)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
@@ -35,7 +36,7 @@ func (d Dialogue) Asks() bool {
 // Run plans a wish, asks, and applies the plan. It returns the plan also with the error of a step.
 func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	if !d.O.Verbose {
-		d.O.ShowsAccessItself()
+		bucketroles.ShowsAccessItself(d.O)
 	}
 	p, err := d.plan(w)
 	if err != nil {
@@ -108,7 +109,7 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 func (d Dialogue) plan(w planner.Wish) (*planner.Plan, error) {
 	ctx, cancel := context.WithTimeout(d.O.Life, cli.Timeout)
 	defer cancel()
-	v, err := planner.Look(ctx, d.O)
+	v, err := mirrors.Look(ctx, d.O, planner.Parts...)
 	if err != nil {
 		return nil, err
 	}

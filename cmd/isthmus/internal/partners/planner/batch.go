@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -13,7 +14,7 @@ import (
 // Batch plans the wishes of many partners, one after the other. Each gets a view without what concerns only other partners, so that their
 // number doesn't slow its plan down.
 type Batch struct {
-	whole      View
+	whole      *mirrors.Cluster
 	isPartner  map[string]bool
 	ownerOf    map[string]string // by share: the partner that has it to itself
 	hasMirrors map[string]bool   // by share; there a plan must know all readers
@@ -36,9 +37,9 @@ type part struct {
 }
 
 // NewBatch splits a view for some wishes.
-func NewBatch(v View, wishes []Wish) *Batch {
+func NewBatch(v *mirrors.Cluster, wishes []Wish) *Batch {
 	b := &Batch{whole: v, isPartner: map[string]bool{}, ownerOf: map[string]string{}, hasMirrors: map[string]bool{}, parts: map[string]*part{}}
-	for _, t := range partners.Read(v.Facts()) {
+	for _, t := range partners.Read(v.Partners()) {
 		b.isPartner[t.Group] = true
 	}
 	for _, w := range wishes {
@@ -61,7 +62,7 @@ func NewBatch(v View, wishes []Wish) *Batch {
 		owner := b.partOf(i.Grant.Group)
 		owner.invitations = append(owner.invitations, i)
 	}
-	for name, share := range v.Topics() {
+	for name, share := range v.SharesOfTopics() {
 		owner := b.part(b.ownerOf[share])
 		owner.topics = append(owner.topics, name)
 	}
@@ -156,16 +157,17 @@ func (b *Batch) split(f reach.Facts) {
 }
 
 // join returns the view that has the parts of some owners.
-func (b *Batch) join(owners ...string) View {
-	v, f := b.whole, b.rest
-	f.Shares, f.Grants, f.Offers, f.ClosedRoles, f.Mirrors, f.Bindings, v.Invitations = nil, nil, nil, nil, nil, nil, nil
+func (b *Batch) join(owners ...string) *mirrors.Cluster {
+	f := b.rest
+	f.Shares, f.Grants, f.Offers, f.ClosedRoles, f.Mirrors, f.Bindings = nil, nil, nil, nil, nil, nil
 	var topics []string
+	var invitations []client.Invitation
 	roles := map[string][]client.ShareRole{}
 	for _, owner := range owners {
 		x := b.part(owner)
 		f.Shares, f.Grants, f.Offers = append(f.Shares, x.shares...), append(f.Grants, x.grants...), append(f.Offers, x.offers...)
 		f.ClosedRoles, f.Mirrors, f.Bindings = append(f.ClosedRoles, x.closed...), append(f.Mirrors, x.mirrors...), append(f.Bindings, x.bindings...)
-		v.Invitations, topics = append(v.Invitations, x.invitations...), append(topics, x.topics...)
+		invitations, topics = append(invitations, x.invitations...), append(topics, x.topics...)
 		for share, more := range x.roles {
 			roles[share] = append(roles[share], more...)
 		}
@@ -173,7 +175,8 @@ func (b *Batch) join(owners ...string) View {
 	for i, s := range f.Shares {
 		f.Shares[i].Roles = slices.Concat(s.Roles, roles[s.Name])
 	}
-	v.Cluster = v.Only(f, topics)
+	v := b.whole.Only(f, topics)
+	v.Invitations = invitations
 	return v
 }
 
@@ -186,7 +189,7 @@ func (b *Batch) owners(group string) []string {
 }
 
 // View returns what the plan for a group needs, after the plans that were kept.
-func (b *Batch) View(group string) View { return b.join(b.owners(group)...) }
+func (b *Batch) View(group string) *mirrors.Cluster { return b.join(b.owners(group)...) }
 
 // Keep continues as if a plan for the latest view had been applied.
 func (b *Batch) Keep(p *Plan) {

@@ -27,7 +27,7 @@ func crowd(n int) reach.Facts {
 }
 
 func batchOf(f reach.Facts) *Batch {
-	return NewBatch(View{Cluster: new(mirrors.Cluster).With(f)}, []Wish{{Group: "p7"}})
+	return NewBatch(new(mirrors.Cluster).With(f), []Wish{{Group: "p7"}})
 }
 
 func TestAPartnersViewDoesNotGrowWithTheOthers(t *testing.T) {

@@ -23,7 +23,7 @@ func (p *Plan) planTopics(context.Context) error {
 		}
 		p.next, p.newTopics = p.next.With(p.Facts(), topic.Topic{Name: w.Topic, Share: w.Share}), append(p.newTopics, w.Topic)
 		p.add(preparing, setup.Step{Text: fmt.Sprintf("create the topic %s, in share %s", w.Topic, w.Share), Run: func() error {
-			return p.within(func(ctx context.Context) error {
+			return p.O.Within(func(ctx context.Context) error {
 				_, err := topics.Create(ctx, p.O, topics.New{Name: w.Topic, Partitions: 1, Configs: map[string]string{topic.ShareConfig: w.Share}})
 				return err
 			})
@@ -60,7 +60,7 @@ func (p *Plan) planTables(ctx context.Context) error {
 func (p *Plan) createTable(name string, settings *table.Settings) {
 	p.newTables = append(p.newTables, name)
 	p.add(creatingTables, setup.Step{Text: "create the table of " + name, Run: func() error {
-		return p.within(func(ctx context.Context) error {
+		return p.O.Within(func(ctx context.Context) error {
 			if settings != nil {
 				return p.O.Client.CreateTable(ctx, name, settings)
 			}

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
@@ -70,7 +70,7 @@ func (p *Plan) planGrants(context.Context) error {
 		p.Result.Grants = append(p.Result.Grants, w.AccessGrant)
 	}
 	if !p.was.Encrypts && len(p.phases[replacing])+len(p.phases[inviting])+len(p.phases[giving]) > 0 {
-		return cli.ErrUnguarded // before the first step
+		return bucketroles.ErrUnguarded // before the first step
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (p *Plan) freeName(g client.AccessGrant) string {
 // mayChange refuses to change a grant that is somebody else's.
 func (p *Plan) mayChange(g client.AccessGrant) error {
 	switch {
-	case slices.ContainsFunc(p.was.Terraforms.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }):
+	case slices.ContainsFunc(p.was.Files.GetAccessFile().GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }):
 		return Defeated{fmt.Errorf("the grant %s, which lets %s %s, is Terraform's: change it there first. This removes it at once: isthmus grant delete %[1]s", g.Name, g.Group, reach.Allows(g))}
 	case !p.was.Rights.Decides(g.Share):
 		return Defeated{fmt.Errorf("the grant %s lets %s %s, and only an admin or an owner of that share can change it", g.Name, g.Group, reach.Allows(g))}
@@ -189,7 +189,7 @@ func (p *Plan) changeGrant(phase int, text, name string, change *controlpb.WallC
 				return err
 			}
 		}
-		err := p.within(func(ctx context.Context) error {
+		err := p.O.Within(func(ctx context.Context) error {
 			return p.O.Client.ChangeIfUnchanged(ctx, "change grant "+name, change, p.expected())
 		})
 		if err == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
@@ -73,11 +74,11 @@ func (p *Plan) checkGuestsPlace() error {
 // invitesGuest reports whether the plan invites a guest.
 func (p *Plan) invitesGuest() bool {
 	g := p.wish.Guest
-	return g != nil && (!p.wish.Declared || g.Address != p.Before.Guest || p.was.LacksBinding(p.wish.Group, g))
+	return g != nil && (!p.wish.Declared || g.Address != p.Before.Guest || LacksBinding(p.was, p.wish.Group, g))
 }
 
 // LacksBinding reports whether none of a guest's bindings is as wanted. g may be nil. Only admins and viewers see all of that.
-func (v View) LacksBinding(group string, g *client.InvitedGuest) bool {
+func LacksBinding(v *mirrors.Cluster, group string, g *client.InvitedGuest) bool {
 	if g == nil || !v.Rights.SeesAll() {
 		return false
 	}
@@ -137,7 +138,7 @@ func (p *Plan) planPasswords(ctx context.Context) error {
 	for _, u := range all.Users {
 		p.warn("Its earlier passwords stop working.")
 		p.add(preparing, p.checked(setup.Step{Text: "delete the user " + u.Name, Run: func() error {
-			return revocation.UnlessNotFound(p.within(func(ctx context.Context) error { return p.O.Client.DeleteUser(ctx, u.Name, p.wish.Group) }))
+			return revocation.UnlessNotFound(p.O.Within(func(ctx context.Context) error { return p.O.Client.DeleteUser(ctx, u.Name, p.wish.Group) }))
 		}}))
 	}
 	return err

@@ -144,7 +144,7 @@ func (p *Plan) invite() error {
 	var draft *invite.Draft
 	r, g := p.invitation.request(), p.invitation.grant
 	r.Was = p.expected()
-	err := p.within(func(ctx context.Context) (err error) {
+	err := p.O.Within(func(ctx context.Context) (err error) {
 		draft, err = invite.Preview(ctx, p.O.Client, r)
 		return err
 	})

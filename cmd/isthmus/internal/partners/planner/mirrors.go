@@ -369,7 +369,7 @@ func (p *Plan) dropCopiersGrant(mirror, share string) {
 			continue
 		}
 		p.add(tidying, p.checked(setup.Step{Text: "delete the grant " + describeGrant(g), Run: func() error {
-			return revocation.UnlessNotFound(p.within(func(ctx context.Context) error { return p.O.Client.RemoveGrant(ctx, g.Name) }))
+			return revocation.UnlessNotFound(p.O.Within(func(ctx context.Context) error { return p.O.Client.RemoveGrant(ctx, g.Name) }))
 		}}))
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -16,7 +17,7 @@ import (
 // as access to a copy of the source. Otherwise a removal would leave the grant, and a renewal would add the unfiltered source.
 
 // SourceOfMissingMirror returns the topic whose mirror a grant is for, if that mirror doesn't exist. Otherwise it returns "".
-func (v View) SourceOfMissingMirror(g client.AccessGrant) string {
+func SourceOfMissingMirror(v *mirrors.Cluster, g client.AccessGrant) string {
 	name, isMirrorsName := strings.CutSuffix(g.Topic, "-"+g.Share)
 	if _, exists := v.Topic(g.Topic); exists || !isMirrorsName || g.Prefix || g.Access == controlpb.RoleProduce {
 		return ""
@@ -38,12 +39,12 @@ func (v View) SourceOfMissingMirror(g client.AccessGrant) string {
 
 // isCopy is Topic.IsCopy, also for a missing mirror.
 func (p *Plan) isCopy(x partners.Topic) bool {
-	return x.IsCopy() || p.was.SourceOfMissingMirror(x.Grant) != ""
+	return x.IsCopy() || SourceOfMissingMirror(p.was, x.Grant) != ""
 }
 
 // isMissingAround reports whether a grant is for a missing mirror that belongs in a share, or comes from it.
 func (p *Plan) isMissingAround(g client.AccessGrant, share string) bool {
-	name := p.was.SourceOfMissingMirror(g)
+	name := SourceOfMissingMirror(p.was, g)
 	source, exists := p.was.Topic(name)
 	return name != "" && (g.Share == share || (exists && source.Share == share))
 }
@@ -52,7 +53,7 @@ func (p *Plan) isMissingAround(g client.AccessGrant, share string) bool {
 func (p *Plan) dropCopiersOfMissingMirrors(source, keep string) {
 	shares := []string{mirrortext.ShareFor(p.wish.Group)} // an interrupted removal may have deleted the partner's grant too
 	for _, x := range p.Before.Topics {
-		if p.was.SourceOfMissingMirror(x.Grant) == source && !slices.Contains(shares, x.Grant.Share) {
+		if SourceOfMissingMirror(p.was, x.Grant) == source && !slices.Contains(shares, x.Grant.Share) {
 			shares = append(shares, x.Grant.Share)
 		}
 	}

@@ -47,7 +47,7 @@ type Plan struct {
 
 	Planner
 	wish    Wish
-	was     View
+	was     *mirrors.Cluster
 	next    *mirrors.Cluster              // as the steps so far leave it
 	seen    map[string]client.AccessGrant // the group's grants, as Apply expects them before its next step
 	phases  [phases][]setup.Step
@@ -157,12 +157,12 @@ func (p *Plan) CreatesRoles() bool { return p.roles > 0 }
 func (p *Plan) assume(f reach.Facts) { p.next = p.next.With(f) }
 
 // Plan plans a wish, and changes nothing.
-func (x Planner) Plan(ctx context.Context, v View, w Wish) (*Plan, error) {
+func (x Planner) Plan(ctx context.Context, v *mirrors.Cluster, w Wish) (*Plan, error) {
 	if err := segment.CheckName("group", w.Group); err != nil {
 		return nil, usage.Error{Err: err}
 	}
 	p := &Plan{
-		Planner: x, wish: w, was: v, next: v.With(v.Reach.Facts), Before: partners.Of(v.Facts(), w.Group), seen: seenGrants(v.AccessConfig, v.Rights, w.Group),
+		Planner: x, wish: w, was: v, next: v.With(v.Reach.Facts), Before: partners.Of(v.Partners(), w.Group), seen: seenGrants(v.AccessConfig, v.Rights, w.Group),
 		touched: map[roleUse]bool{}, roleFacts: map[string]client.BucketRoleFacts{},
 	}
 	if err := p.checkGuest(); err != nil {
@@ -197,8 +197,7 @@ func (x Planner) Plan(ctx context.Context, v View, w Wish) (*Plan, error) {
 			return nil, err
 		}
 	}
-	v.Cluster = p.next
-	p.After = partners.Of(v.Facts(), w.Group)
+	p.After = partners.Of(p.next.Partners(), w.Group)
 	p.After.Account = cmp.Or(p.After.Account, w.Account)
 	p.After.Invited = p.After.Invited || (p.Invites() && !p.knowsPartner() && w.Guest == nil)
 	return p, nil
@@ -263,10 +262,3 @@ func (p *Plan) Apply() error {
 
 // Finished reports whether Apply has got through all steps. A role may still be left to close or to open.
 func (p *Plan) Finished() bool { return p.finished }
-
-// within runs a call with a time limit of its own, because a question or many steps may have come before it.
-func (p *Plan) within(call func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(p.O.Life, cli.Timeout)
-	defer cancel()
-	return call(ctx)
-}

@@ -66,7 +66,7 @@ func (p *Plan) remove(ctx context.Context, r Removal) error {
 // grantsOf returns the partner's grants that a removal names.
 func (p *Plan) grantsOf(r Removal) (all []client.AccessGrant) {
 	for _, x := range p.Before.Topics {
-		named := r.Topic != "" && !x.Grant.Prefix && (x.Name == r.Topic || x.Grant.Topic == r.Topic || p.was.SourceOfMissingMirror(x.Grant) == r.Topic)
+		named := r.Topic != "" && !x.Grant.Prefix && (x.Name == r.Topic || x.Grant.Topic == r.Topic || SourceOfMissingMirror(p.was, x.Grant) == r.Topic)
 		inShare := r.Topic == "" && (x.Share == r.Share || x.Grant.Share == r.Share || p.isMissingAround(x.Grant, r.Share))
 		if (named || inShare) && (r.Access == "" || r.Access == x.Grant.Access) {
 			all = append(all, x.Grant)
@@ -89,7 +89,7 @@ func (p *Plan) sourcesAround(share string) (sources []string) {
 	}
 	for _, x := range p.Before.Topics {
 		if p.isMissingAround(x.Grant, share) {
-			sources = append(sources, p.was.SourceOfMissingMirror(x.Grant))
+			sources = append(sources, SourceOfMissingMirror(p.was, x.Grant))
 		}
 	}
 	slices.Sort(sources)

@@ -44,7 +44,7 @@ func (p *Plan) checkSeen() error {
 
 // currentConfig reads the access config, and fails unless the group's grants are as expected.
 func (p *Plan) currentConfig() (w client.AccessConfig, err error) {
-	if err := p.within(func(ctx context.Context) error { w, err = p.O.Client.AccessConfig(ctx); return err }); err != nil {
+	if err := p.O.Within(func(ctx context.Context) error { w, err = p.O.Client.AccessConfig(ctx); return err }); err != nil {
 		return w, err
 	}
 	present := seenGrants(w, p.was.Rights, p.wish.Group)

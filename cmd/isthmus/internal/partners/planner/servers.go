@@ -88,7 +88,7 @@ func (p *Plan) planServers(context.Context) error {
 		p.add(preparing, setup.Step{
 			Text: "let " + group + " create only topics that begin with " + group + "-", Commands: setup.ChangesAccess(described.Put()),
 			Run: func() error {
-				return p.within(func(ctx context.Context) error { return p.O.Client.PutGroup(ctx, described) })
+				return p.O.Within(func(ctx context.Context) error { return p.O.Client.PutGroup(ctx, described) })
 			},
 		})
 	}

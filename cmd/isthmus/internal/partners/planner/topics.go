@@ -33,14 +33,14 @@ type wantedGrant struct {
 // termsFor returns the partner's topics that give it a topic, or a mirror of that topic.
 func (p *Plan) termsFor(name string) []partners.Topic {
 	return slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool {
-		return name == "" || x.Grant.Prefix || (x.Name != name && p.was.SourceOfMissingMirror(x.Grant) != name)
+		return name == "" || x.Grant.Prefix || (x.Name != name && SourceOfMissingMirror(p.was, x.Grant) != name)
 	})
 }
 
 // sourceOf returns the topic that the partner gets under a name.
 func (p *Plan) sourceOf(name string) (source, share string, isCopy bool) {
 	for _, x := range p.Before.Topics {
-		if t, exists := p.was.Topic(p.was.SourceOfMissingMirror(x.Grant)); exists && x.Grant.Topic == name {
+		if t, exists := p.was.Topic(SourceOfMissingMirror(p.was, x.Grant)); exists && x.Grant.Topic == name {
 			return t.Name, t.Share, true
 		}
 	}
@@ -176,7 +176,7 @@ func (p *Plan) copies(name string) bool {
 
 // gives reports whether a topic of the partner is the one that a grant names, or a mirror of that.
 func (p *Plan) gives(x partners.Topic, g client.AccessGrant) bool {
-	if source := p.was.SourceOfMissingMirror(x.Grant); source != "" && source == g.Topic && !g.Prefix {
+	if source := SourceOfMissingMirror(p.was, x.Grant); source != "" && source == g.Topic && !g.Prefix {
 		return true
 	}
 	return x.Grant.Prefix == g.Prefix && ((x.Name == g.Topic && x.Share == g.Share) || (x.Grant.Topic == g.Topic && x.Grant.Share == g.Share))

@@ -11,16 +11,12 @@
 package planner
 
 import (
-	"context"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
@@ -80,30 +76,5 @@ type Removal struct {
 	Grant  string // in place of the others: only the grant with this name, and the mirror that it leaves unread
 }
 
-// View is what the caller sees of a cluster.
-type View struct {
-	*mirrors.Cluster
-	Invitations []client.Invitation
-	Accounts    map[string]client.Account
-	Terraforms  *controlpb.AccessFile // nil: the cluster has none
-}
-
-// Look reads a cluster.
-func Look(ctx context.Context, o *cli.Operator) (v View, err error) {
-	if v.Cluster, err = mirrors.Look(ctx, o); err != nil {
-		return v, err
-	}
-	if v.Invitations, err = o.Client.Invitations(ctx, ""); err != nil {
-		return v, err
-	}
-	if v.Accounts, err = o.Client.GroupAccounts(ctx); err != nil {
-		return v, err
-	}
-	v.Terraforms, err = grants.TerraformsObjects(ctx, o)
-	return v, err
-}
-
-// Facts returns what the terms of partners are derived from.
-func (v View) Facts() partners.Facts {
-	return partners.Facts{Map: v.Reach, Invitations: v.Invitations, Accounts: v.Accounts}
-}
+// Parts are what a plan needs of a cluster, beside what one for mirrors does.
+var Parts = []reading.Part{reading.Invitations, reading.Accounts, reading.Terraform}

@@ -1,4 +1,4 @@
-package cli
+package bucketroles
 
 import (
 	"testing"
@@ -22,10 +22,10 @@ func TestAnOlderControlPlaneGivesNoAccess(t *testing.T) {
 		{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "acme"}}: false,
 	} {
 		r := &controlpb.ChangeRequest{Change: change}
-		if err := (&accessWatch{before: &older}).checkGuarded(r); (err != nil) != refused {
+		if err := (&watch{before: older.Map()}).checkGuarded(r); (err != nil) != refused {
 			t.Errorf("%v: %v", change, err)
 		}
-		if err := (&accessWatch{before: &newer}).checkGuarded(r); err != nil {
+		if err := (&watch{before: newer.Map()}).checkGuarded(r); err != nil {
 			t.Errorf("%v is refused although the control plane checks it: %v", change, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package bucketroles
 
 import (
 	"errors"
@@ -14,18 +14,18 @@ var ErrUnguarded = errors.New("a control node still has version 0.6, which can't
 	"upgrade all control nodes first. Taking access away works meanwhile")
 
 // checkGuarded refuses a request that gives access while the control plane is too old to check it, or nobody knows whether it is.
-func (w *accessWatch) checkGuarded(request any) error {
+func (w *watch) checkGuarded(request any) error {
 	switch {
 	case w.before != nil && !w.before.Encrypts && givesRecords(w.before, request):
 		return ErrUnguarded
-	case w.unread != nil && !errors.Is(w.unread, client.ErrDenied) && givesRecords(&reach.Facts{}, request):
+	case w.unread != nil && !errors.Is(w.unread, client.ErrDenied) && givesRecords(&reach.Map{}, request):
 		return w.unread
 	}
 	return nil
 }
 
 // givesRecords reports whether a request may let a group read more than it does.
-func givesRecords(f *reach.Facts, request any) bool {
+func givesRecords(f *reach.Map, request any) bool {
 	switch r := request.(type) {
 	case *controlpb.ChangeRequest:
 		return slices.ContainsFunc(append([]*controlpb.WallChange{r.GetChange()}, r.GetMore()...), func(c *controlpb.WallChange) bool {
@@ -43,7 +43,7 @@ func givesRecords(f *reach.Facts, request any) bool {
 }
 
 // showsMore reports whether a grant lets its group read more than the one that it replaces.
-func showsMore(f *reach.Facts, g *controlpb.Grant) bool {
+func showsMore(f *reach.Map, g *controlpb.Grant) bool {
 	if !slices.Contains([]string{controlpb.RoleFetch, controlpb.RoleJobs, controlpb.AccessTable}, g.GetAccess()) {
 		return false
 	}
