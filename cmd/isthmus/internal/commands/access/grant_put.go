@@ -116,7 +116,9 @@ func putGrants(o *cli.Operator, w client.AccessConfig, all []client.AccessGrant,
 			return err
 		}
 	}
-	noteUnbound(ctx, o, stored)
+	if len(stored) > 0 {
+		noteUnbound(ctx, o, stored)
+	}
 	return refused
 }
 
