@@ -55,7 +55,8 @@ func (w *watch) matchRoles() error {
 	if w.unread != nil && !errors.Is(w.unread, client.ErrDenied) {
 		unknown = fmt.Errorf("cannot tell whose roles at the bucket must change (isthmus share role --group GROUP sets those of a group): %w", w.unread)
 	}
-	if w.keeper == nil && w.before == nil {
+	namesGroups := w.keeper != nil && len(w.keeper.named) > 0
+	if !namesGroups && w.before == nil { // so a wrong command line is refused without the control plane
 		return unknown
 	}
 	return errors.Join(unknown, Of(w.o).finish())

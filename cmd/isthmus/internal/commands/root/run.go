@@ -51,7 +51,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	cli.ReadAsTyped(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		if err := cli.RefuseEmpty(cmd, args); err != nil {
-			return err
+			return cmd.FlagErrorFunc()(cmd, err) // doctor has its own exit code for a wrong command line
 		}
 		return errors.Join(cli.WarnOfRepeats(cmd, args), mirrors.CheckStrayWord(cmd, args), playAccount(cmd))
 	}
