@@ -77,8 +77,15 @@ func (c comparison) grantsBeyond(m, others *Map, change string) (all []Change) {
 		if Ended(g, m.Now) || (c.brief && change == Gains && m.servesNewMirror(others, g)) {
 			continue
 		}
+		if g.CopyOf != "" && others.lacksOriginal(g) { // which says it for all its copies
+			continue
+		}
 		if _, found := others.Longest(g); g.Create && !found {
-			all = append(all, changeOf(g.Group, change, "create %s", words.Topics(g.Share, g.Topic, g.Prefix)))
+			what := words.Topics(g.Share, g.Topic, g.Prefix)
+			if g.Share == controlpb.AllShares {
+				what = "topics in " + what
+			}
+			all = append(all, changeOf(g.Group, change, "create %s", what))
 		}
 		g.Create = false
 		switch other, found := others.Longest(g); {
@@ -93,6 +100,13 @@ func (c comparison) grantsBeyond(m, others *Map, change string) (all []Change) {
 		}
 	}
 	return all
+}
+
+// lacksOriginal reports whether no grant for all shares gives as much as the one that a copy follows.
+func (m *Map) lacksOriginal(g client.AccessGrant) bool {
+	g.Share = controlpb.AllShares
+	other, found := m.Longest(g)
+	return !found || EndsBefore(other.Until, g.Until)
 }
 
 // servesNewMirror reports whether a grant lets a group fill or maintain a mirror that was not there before. That shows the group no

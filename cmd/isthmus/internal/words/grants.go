@@ -3,6 +3,8 @@ package words
 import (
 	"cmp"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // verbs says what each access allows: in a sentence, and where there is little room.
@@ -23,6 +25,8 @@ func ShortVerb(access string) string { return cmp.Or(verbs[access].short, access
 // Topics names the topics of a grant or a request in a sentence.
 func Topics(share, topic string, prefix bool) string {
 	switch {
+	case share == controlpb.AllShares:
+		return "all shares"
 	case topic == "":
 		return "all topics of " + share
 	case prefix:

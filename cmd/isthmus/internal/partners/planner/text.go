@@ -47,8 +47,8 @@ func (p *Plan) Describe(samples map[string]Sample) string {
 		warnings = append(warnings, samples[m.Name].Doubts...)
 	}
 	terms := p.Difference()
-	if len(p.Before.Topics) == 0 && len(p.After.Topics) == 1 {
-		terms = p.card(p.After.Topics[0], samples)
+	if after := withoutCopies(p.After.Topics); len(p.Before.Topics) == 0 && len(after) == 1 {
+		terms = p.card(after[0], samples)
 	}
 	for _, w := range p.wanted {
 		if !partners.IsTerm(w.AccessGrant) {
@@ -134,7 +134,7 @@ func (p *Plan) Difference() []string {
 	}
 	type row struct{ sign, label, text string }
 	rowsOf := func(sign string, t partners.Terms) (all []row) {
-		for _, x := range t.Topics {
+		for _, x := range withoutCopies(t.Topics) {
 			r := row{sign, x.Label(), gets(x)}
 			if len(ends) > 1 {
 				r.text += "; " + endOf(x)
@@ -173,6 +173,11 @@ func (p *Plan) Difference() []string {
 		lines = append(lines, "    no topics")
 	}
 	return lines
+}
+
+// withoutCopies leaves out the topics that a grant for all shares stands for.
+func withoutCopies(all []partners.Topic) []partners.Topic {
+	return slices.DeleteFunc(slices.Clone(all), func(x partners.Topic) bool { return x.Grant.CopyOf != "" })
 }
 
 func endOf(x partners.Topic) string {
