@@ -35,6 +35,10 @@ func TestSentences(t *testing.T) {
 		{"change", "encrypt share s", "switched the share s to encryption, which shuts older agents out"},
 		{"change", "get the keys of the records in share s", "got the keys of the records in the share s"},
 		{"change", "resume group lab", "let lab in again after a restore"},
+		{"change", "remove grant g, which another one replaces", "removed the grant g, which another one replaces"},
+		{"change", "put grant g: group lab may fetch all of share s, because grants are now enforced",
+			"allowed lab to read all topics in the share s (grant g), which it could do before grants were enforced"},
+		{"change", "put grant g: group lab may fetch all of share *", "allowed lab to read all topics in all shares (grant g)"},
 		{"change", "resume people", "let people in again after a restore"},
 		{"change", "restore role fetch of group lab", "ended the revocation of the role fetch of lab"},
 		{"change", "request 7 is approved with grant g: group lab may fetch topic orders of share s until 2027-01-01T00:00:00Z: fine",
@@ -192,7 +196,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 99
+	const known = 101
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {

@@ -155,7 +155,7 @@ func (p *Plan) rolesStep(o *cli.Operator, cloud *setup.Flags, made *Made) setup.
 	}}
 }
 
-// grantsStep is one step, because a cluster's first grants must come together, and a group should get all its offers at once.
+// grantsStep is one step, because a group should get all its offers at once.
 func (p *Plan) grantsStep(o *cli.Operator, made *Made) setup.Step {
 	var lines []string
 	var changes []*controlpb.WallChange

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-var today, april = time.Date(2027, 1, 2, 0, 0, 0, 0, time.UTC), time.Date(2027, 4, 2, 0, 0, 0, 0, time.UTC)
+var today, april = time.Date(2027, 1, 2, 0, 0, 0, 0, time.UTC), time.Date(2027, 4, 3, 0, 0, 0, 0, time.UTC) // as --until 2027-04-02
 
 // shop is a cluster in which each partner reads a filtered copy of orders.
 type shop struct {

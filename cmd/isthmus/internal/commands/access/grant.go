@@ -91,8 +91,6 @@ Each --topic gets a grant of its own, in the topic's share. Further grants have 
 
 An owner's grant to produce or for jobs waits until a member of the group accepts it with isthmus grant accept.
 
-In a new cluster, every group can use the share default until you create the first grant. From then on, each group needs one.
-
 With --access jobs, agents of the group that have the role jobs delete objects of the share that nothing refers to. Each share needs such a
 group: without it, the bucket grows. The grant is always for a whole share. Give it to a group in the account that owns the bucket.
 

@@ -27,7 +27,7 @@ func TestDiffSaysWhoGainsAndLoses(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
 	file := c.file("a.yaml", orders+trial)
-	c.exits(3, "diff -f "+file, "+ create topic orders", "group lab gains: read the topic orders of default until 20", "every group without a grant loses")
+	c.exits(3, "diff -f "+file, "+ create topic orders", "group lab gains: read the topic orders of default until 20", "!loses")
 	c.says("export", "!orders")
 	c.says("apply -f "+file, "made 3 changes")
 	c.says("diff -f "+file, "nothing to change in 3 objects") // 30d doesn't move

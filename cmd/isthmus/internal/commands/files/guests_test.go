@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/mirror"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/sharing"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/users"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/watch"
@@ -205,7 +206,7 @@ func TestNoVariableChoosesAGuestsUserOrPassword(t *testing.T) {
 // answers runs a command of another family, whose output must have each of the texts, except those that begin with "!".
 func (c *cluster) answers(line string, texts ...string) {
 	c.Helper()
-	_, all, _ := c.execute(line, slices.Concat(access.Commands(), sharing.Commands(), users.Commands(), watch.Commands(nil))...) // all has the error
+	_, all, _ := c.execute(line, slices.Concat(access.Commands(), mirror.Commands(), sharing.Commands(), users.Commands(), watch.Commands(nil))...) // all has the error
 	all = strings.Join(strings.Fields(all), " ")
 	for _, text := range texts {
 		if plain, absent := strings.CutPrefix(text, "!"); strings.Contains(all, plain) == absent {

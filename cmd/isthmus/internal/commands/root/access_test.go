@@ -21,7 +21,6 @@ func TestAWrongAccessConfigIsRefusedWithWhatToTry(t *testing.T) {
 	}
 	control := faultnet.Closed(t)
 	for line, words := range map[string][]string{
-		"share create orders":                                                {"--bucket", "s3://"},
 		"share create orders --bucket orders":                                {"--bucket", "no scheme"},
 		"share create o --bucket mem:// --role prod=arn":                     {"--role", "GROUP/ROLE=ARN"},
 		"share create o --bucket mem:// --role prod/produec=arn":             {"--role", `did you mean "produce"?`},
@@ -59,12 +58,12 @@ func TestAWrongAccessConfigIsRefusedWithWhatToTry(t *testing.T) {
 		"binding create x --arn a --group g":               {"--roles"},
 		"binding create x --arn a --admin --roles fetch":   {"--group"},
 		"binding create x --arn a --admin --max-agents -1": {"--max-agents -1"},
-		"apply":            {"-f FILE"},
-		"apply -f " + file: {file, "bindigns"},
-		"session end 0":            {`"0"`, "isthmus session list"},
-		"session end x":            {`"x"`, "isthmus session list"},
-		"audit --since yesterday":  {`--since "yesterday"`, "30d"},
-		"audit --limit -1":         {"--limit"},
+		"apply":                   {"-f FILE"},
+		"apply -f " + file:        {file, "bindigns"},
+		"session end 0":           {`"0"`, "isthmus session list"},
+		"session end x":           {`"x"`, "isthmus session list"},
+		"audit --since yesterday": {`--since "yesterday"`, "30d"},
+		"audit --limit -1":        {"--limit"},
 	} {
 		refusal(t, 2, append(strings.Fields(line), "--control", control), words...)
 	}

@@ -66,7 +66,6 @@ func TestOptionsAreReadAsTyped(t *testing.T) {
 		"zone: 'null'":                       `zone: "null"`,
 		"zone: ' a'":                         `zone: " a"`,
 		"group: &g 007\nZone: *g":            "zone: 007",
-		"max-connections:":                   "max-connections: 20000",
 		"max-connections: 0100":              "max-connections: 100",
 		"max-connections: 2k":                "max-connections: 2000",
 		"insecure: yes":                      "insecure: true",
@@ -86,6 +85,7 @@ func TestOptionsAreReadAsTyped(t *testing.T) {
 	}
 	for written, want := range map[string]string{
 		"max-connections: 100.000": "write 100000",
+		"max-connections:":         `key "max-connections" is empty`,
 		"memory: 100.000":          "write 100000",
 		"zone: {a: b}":             `line 1: key "zone" needs a value`,
 		"zone: a\nZONE: b":         "twice",

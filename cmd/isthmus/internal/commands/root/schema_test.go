@@ -102,6 +102,8 @@ func startShop(t *testing.T) shop {
 	s.control = " --control " + s.cluster.ControlAddress()
 	password := s.file("password", "correct-horse-battery-staple")
 	s.says("group create prod --schema-bytes 10M")
+	s.says("grant create --group prod --access read")
+	s.says("grant create --group prod --access write")
 	s.says("user create ann --group prod --password-file " + password)
 	s.says("topic create orders visits")
 	s.says("topic create legacy --registry Corp --registry-group prod")

@@ -45,8 +45,8 @@ var Completions = cli.Completions{
 		"trace-sample":               cli.Freely,
 		"validate":                   cli.OneOf("records", "headers"),
 	},
-	Free: []string{"save-as", 
-		"access", "advertise-address", "client-ca", "console", "console-client-id", "console-issuer", "console-url", "gossip", "health",
+	Free: []string{
+		"access", "address", "advertise-address", "client-ca", "console", "console-client-id", "console-issuer", "console-url", "gossip", "health",
 		"id", "join", "meta-external-id", "meta-role-arn", "metrics", "oidc-audience", "oidc-issuer", "oidc-jwks", "peer",
 		"peers", "save-as", "share-bucket", "status-log", "sts-audience", "sts-regions", "zone",
 	},

@@ -162,7 +162,7 @@ func (p *Plan) prepare(ctx context.Context, plan *mirrors.Plan) error {
 	}
 	p.add(preparing, plan.Preparation(p.O, p.Cloud, &p.Result.Made)...)
 	for _, g := range plan.Grants() {
-		if g.Group == p.wish.Group { // it keeps what it may do before the cluster's first grant
+		if g.Group == p.wish.Group { // it may copy or maintain the mirror itself
 			p.seen[g.Name] = g
 		}
 	}
