@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/releases"
 )
 
 const streamPartitions = 24
@@ -58,7 +59,7 @@ func TestAliases(t *testing.T) {
 // the released agent is upgraded.
 func TestAliasesInAnUpgrade(t *testing.T) {
 	t.Parallel()
-	old := releasedProgram(t)
+	old := releases.Program(t, root)
 	c := startClusterOf(t, 1, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	today := c.bin
 	c.bin = old

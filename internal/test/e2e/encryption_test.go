@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/releases"
 )
 
 func (c *cluster) encryption(share string) client.ShareEncryption {
@@ -48,7 +49,7 @@ func (c *cluster) refuses(line string, words ...string) {
 // TestUpgradeToEncryption upgrades a cluster of 0.6 under load, except the group late, which has an agent in each role.
 func TestUpgradeToEncryption(t *testing.T) {
 	t.Parallel()
-	old, today := releasedProgram(t), need(t, "ISTHMUS_BIN")
+	old, today := releases.Program(t, root), need(t, "ISTHMUS_BIN")
 	c := &cluster{t: t, bin: old, dir: t.TempDir(), address: freeport.Of(t), controlHTTP: freeport.Of(t)}
 	c.control = start(t, nil, old, "control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", "file://"+filepath.Join(c.dir, "bucket"),
 		"--listen", c.address, "--http", c.controlHTTP)

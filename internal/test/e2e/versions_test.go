@@ -59,7 +59,7 @@ func buildNext(t *testing.T) string {
 // process of each.
 func TestReleasedVersion(t *testing.T) {
 	t.Parallel()
-	old := releasedProgram(t)
+	old := releases.Program(t, root)
 	today := need(t, "ISTHMUS_BIN")
 	for name, program := range map[string]struct{ control, agent string }{"its agents": {today, old}, "its control plane": {old, today}} {
 		t.Run(name, func(t *testing.T) {
@@ -91,7 +91,7 @@ func versionsWithOtherRules(t *testing.T) (old, next string) {
 	if !testing.Short() {
 		return today, buildNext(t)
 	}
-	return releasedProgram(t), today
+	return releases.Program(t, root), today
 }
 
 // TestRollingUpgrade upgrades three control nodes one after the other, and then all agents. The new version's log has rules that the
@@ -148,7 +148,7 @@ func (c *cluster) upgradeUnderLoad(nodes []*controlNode, program string) {
 // and takes over from it. The agents are today's, so the log has whatever they send.
 func TestDisklessUpgrade(t *testing.T) {
 	t.Parallel()
-	old, release := releasedProgram(t), releases.Newest()
+	old, release := releases.Program(t, root), releases.Newest()
 	c, key := disklessCluster(t)
 	today, nodes := c.bin, newNodes(t, 2)
 	c.bin, c.address = old, nodes[0].address+","+nodes[1].address

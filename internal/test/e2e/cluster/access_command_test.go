@@ -4,6 +4,8 @@ package cluster
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -11,6 +13,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -35,65 +40,82 @@ func (l *testCluster) prints(line string, words ...string) (said string) {
 	return said
 }
 
-// aboutAccess are commands that say when nothing is enforced.
-var aboutAccess = []string{"grant list", "grant list -o json", "share describe default", "group list", "binding list", "audit", "access events"}
+func distrustsAgents(c *controlConfig) { c.TrustAgents = false }
 
-// TestFirstGrantBeginsEnforcement shares a topic in a cluster without bindings, and ends the access.
-func TestFirstGrantBeginsEnforcement(t *testing.T) {
+// isRefused waits until a command of a Kafka client is refused.
+func isRefused(t *testing.T, line string) {
+	t.Helper()
+	eventually.Succeeds(t, line+" is refused", func() error {
+		code, stdout, stderr := command(t, strings.Fields(line)...)
+		if code != 1 || stdout != "" || !strings.Contains(stderr, "TOPIC_AUTHORIZATION_FAILED") {
+			return fmt.Errorf("exit code %d\n%s%s", code, stdout, stderr)
+		}
+		return nil
+	})
+}
+
+// TestANewClusterGivesAnAgentNothing shares a topic in a cluster without bindings, and ends the access.
+func TestANewClusterGivesAnAgentNothing(t *testing.T) {
 	t.Parallel()
-	l := startControl(t)
+	l := startControl(t, distrustsAgents)
 	l.addAgent("prod-1", "prod", rolesOf("produce"))
 	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
 	l.operate("topic", "create", "events")
-	l.produce(l.client("prod"), texts("events", "a")...)
-	for _, line := range append([]string{"status", "group create etl"}, aboutAccess...) {
-		if said := l.prints(line, "until you create the first grant"); strings.Count(said, "not enforced") != 1 {
-			t.Errorf("isthmus %s says it more than once:\n%s", line, said)
-		}
-	}
-	l.prints("access events", "anybody local", "none needed")
-
-	said := l.prints("grant create --group analytics --access fetch --topic events", "this was the first grant", "group prod (1 agent) has lost the access produce")
-	if strings.Contains(said, "not enforced") || strings.Count(said, "has lost") != 1 {
-		t.Errorf("the first grant:\n%s", said)
-	}
+	write, read := "produce events --value a --brokers "+l.address("prod-1"), "consume events --brokers "+l.address("analytics-1")
+	isRefused(t, write)
+	isRefused(t, read)
+	l.prints("access events", "no group has a grant")
 	l.prints("access events --group prod", "no write access: it has no grant")
-	_, advice, _ := strings.Cut(said, "this grants it: isthmus ")
-	advice, _, _ = strings.Cut(advice, "\n")
-	if said := l.prints(advice); strings.Count(said, "note:") != strings.Count(said, "note: group prod gains:") {
-		t.Errorf("the second grant:\n%s", said)
-	}
-	l.produce(l.client("prod"), texts("events", "b")...)
-	if got := l.consume("events"); got != "a\nb\n" {
+
+	l.prints("grant create --group prod --access write --topic events", "group prod gains")
+	succeeds(t, strings.Fields(write)...)
+	isRefused(t, read)
+	file := filepath.Join(l.dir, "access.yaml")
+	l.must(os.WriteFile(file, []byte("grants: [{name: reads, group: analytics, access: read, topic: events}]"), 0o600))
+	l.prints("apply -f "+file, "group analytics gains")
+	if got := l.consume("events"); got != "a\n" {
 		t.Errorf("read %q", got)
 	}
 
-	l.operate("grant", "delete", "analytics-fetch-default")
+	l.operate("grant", "delete", "reads")
 	l.operate("grant", "delete", "prod-produce-default")
-	for _, line := range aboutAccess {
-		if said := l.prints(line); strings.Contains(said, "not enforced") {
-			t.Errorf("isthmus %s without grants:\n%s", line, said)
-		}
-	}
+	isRefused(t, read)
 	l.prints("access events", "no group has a grant")
-	l.prints("grant enforce", "already")
-	eventually.True(t, "the consumer is denied", func() bool {
-		code, _, stderr := command(t, "consume", "events", "--brokers", l.address("analytics-1"))
-		return code == 1 && strings.Contains(stderr, "TOPIC_AUTHORIZATION_FAILED")
-	})
-	if said := l.prints("audit --group analytics", "allowed analytics to read events", "removed the grant analytics-fetch-default"); strings.Contains(said, "prod-produce") {
+	if said := l.prints("audit --group analytics", "allowed analytics to read events", "removed the grant reads"); strings.Contains(said, "prod-produce") {
 		t.Errorf("the audit of a group has changes of another:\n%s", said)
 	}
 }
 
-func TestAFileBeginsEnforcement(t *testing.T) {
+// TestAnUnboundAgentIsNoAdmin: its clients get only what their group's grants allow, although nobody has to log in.
+func TestAnUnboundAgentIsNoAdmin(t *testing.T) {
 	t.Parallel()
-	l := startControl(t)
-	l.addAgent("prod-1", "prod", rolesOf("produce"))
-	file := filepath.Join(l.dir, "access.yaml")
-	l.must(os.WriteFile(file, []byte("grants: [{name: a, group: analytics, share: default, access: fetch}]"), 0o600))
-	l.prints("binding apply --dry-run -f "+file, "not enforced")
-	l.prints("binding apply -f "+file, "this was the first grant", "group prod (1 agent) has lost")
+	l := startControl(t, distrustsAgents)
+	l.operate("topic", "create", "events", "secret")
+	l.operate("grant", "create", "--group", "prod", "--access", "write", "--topic", "events")
+	l.addAgent("prod-1", "prod", rolesOf("produce", "fetch"))
+	before, admin := l.operate("export"), l.admin("prod")
+
+	if listed, err := admin.ListTopics(l.ctx); err != nil || !slices.Equal(listed.Names(), []string{"events"}) {
+		t.Errorf("it lists %v: %v", listed.Names(), err)
+	}
+	denied := func(what string, errs ...error) {
+		t.Helper()
+		if err := errors.Join(errs...); !errors.Is(err, kerr.TopicAuthorizationFailed) {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	created, err := admin.CreateTopic(l.ctx, 1, -1, nil, "more")
+	denied("create a topic", err, created.Err)
+	for _, name := range []string{"events", "secret"} {
+		altered, err := admin.AlterTopicConfigs(l.ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: new("1")}}, name)
+		l.must(err)
+		denied("alter "+name, altered[0].Err)
+		deleted, err := admin.DeleteTopic(l.ctx, name)
+		denied("delete "+name, err, deleted.Err)
+	}
+	if after := l.operate("export"); after != before {
+		t.Errorf("the cluster was\n%s\nand is\n%s", before, after)
+	}
 }
 
 // TestAccessOfATopic asks who can use a topic in a cluster with bindings, and why others can't.

@@ -5,12 +5,10 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -156,49 +154,23 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	}
 }
 
-// grantsCameTogether checks that the cluster's grants have one time, as the commands of one log entry do. No write can come between those.
-func (l *testCluster) grantsCameTogether(n int) {
-	l.t.Helper()
-	times := map[string]int{}
-	_, audit, _ := command(l.t, "audit", "-o", "json", "--control", l.controlAddr())
-	for line := range strings.Lines(audit) {
-		if e := decode[struct{ Time, Detail string }](l.t, line); strings.HasPrefix(e.Detail, "put grant") {
-			times[e.Time]++
-		}
-	}
-	if !slices.Equal(slices.Collect(maps.Values(times)), []int{n}) {
-		l.t.Errorf("%d grants didn't come together: %v", n, times)
+func TestGrantsEndAtTheFirstRefusal(t *testing.T) {
+	t.Parallel()
+	l := startControl(t, func(c *controlConfig) { c.Raft.Limits.MaxGrants = 1 })
+	code, stdout, stderr := command(t, strings.Fields("grant create g --group prod --access write --topic a,b,c --control "+l.controlAddr())...)
+	if code != 1 || !strings.Contains(stdout, "created grant g") || strings.Count(stderr, "put grant g-") != 1 {
+		t.Errorf("code %d, want one grant and one refusal\n%s%s", code, stdout, stderr)
 	}
 }
 
-func TestTheFirstGrantsComeTogether(t *testing.T) {
+func TestAMirrorBringsTheGrantsToCopyIt(t *testing.T) {
 	t.Parallel()
-	l := startControl(t)
-	l.operate("topic", "create", "a", "b")
-	l.prints("grant create --group prod --access write --topic a --topic b", "this was the first grant")
-	l.grantsCameTogether(2)
-
-	// One of three grants fits. Only a cluster's first grants go on after a refusal.
-	for had, refusals := range []int{2, 1} {
-		full := startControl(t, func(c *controlConfig) { c.Raft.Limits.MaxGrants = had + 1 })
-		if had > 0 {
-			full.prints("grant create --group lab --access read")
-		}
-		code, stdout, stderr := command(t, strings.Fields("grant create g --group prod --access write --topic a,b,c --control "+full.controlAddr())...)
-		if code != 1 || !strings.Contains(stdout, "created grant g") || strings.Count(stderr, "put grant g-") != refusals {
-			t.Errorf("after %d grants: code %d, want %d refusals\n%s%s", had, code, refusals, stdout, stderr)
-		}
-	}
-}
-
-func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {
-	t.Parallel()
-	l := startControl(t)
-	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	l := startControl(t, distrustsAgents)
 	l.operate("topic", "create", "events", "other")
-	l.prints("mirror create copy --from events --share out --group export --wait 0", "first grant", "and create topics", "whole share default", "no group maintains share out", "nothing is copied without one")
-	l.grantsCameTogether(3)
-	l.prints("access events", "prod-produce-default", "export-fetch-events")
+	l.prints("mirror create copy --from events --share out --group export --wait 0", "no group maintains share out", "nothing is copied without one")
+	l.prints("access events", "export-fetch-events")
+	l.prints("access copy", "export-produce-copy")
+	l.prints("access other", "no group has a grant")
 	l.prints("mirror alter copy --group other --verbose", "other-fetch-events", "other-produce-copy", "altered mirror copy")
 
 	// The control plane takes a mirror only in place of its own source.

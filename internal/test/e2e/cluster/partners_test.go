@@ -92,15 +92,15 @@ func TestASecondInvitationOfAScript(t *testing.T) {
 	shop, acme := startShop(t)
 	const invite = "invite create acme --account acme --yes --topic "
 	shop.runs(invite + "refunds --keep email")
-	acme.joins(shop.runs(invite+"orders --keep id,total", "replaces acme's earlier invitation to refunds"))
-	shop.types("", "mirror describe refunds-for-acme", 1)
+	acme.joins(shop.runs(invite+"orders --keep id,total", "The earlier invitation code stops working"))
+	acme.gets("consume refunds-for-acme", "ada@")
 	acme.gets("consume orders-for-acme", `"total":30`)
 
 	shop.runs(invite + "refunds --keep id")
 	shop.runs("grant list --group acme", "orders-for-acme", "refunds-for-acme")
-	shop.refuses(invite+"orders --keep id", "--delete-records")
-	shop.refuses(invite+"orders --keep id,total,email --delete-records", "--widen-filters")
-	shop.runs(invite+"orders --keep id --delete-records", "This deletes the 2 copied records")
+	shop.refuses(invite+"orders --keep id,totl", "--delete-records")
+	shop.refuses(invite+"orders --mirror", "--widen-filters")
+	shop.runs(invite+"orders --keep id", "This deletes the 2 copied records")
 	if got := acme.runs("consume orders-for-acme"); got != "" {
 		t.Errorf("it still gets %s", got)
 	}
@@ -114,7 +114,6 @@ func TestASecondInvitationOfAScript(t *testing.T) {
 		t.Error("a new line has changed the terms")
 	}
 	shop.runs("revoke acme --topic orders --topic refunds")
-	shop.refuses(invite+"orders --keep id", "is closed")
 	shop.onTerminal("y\n", "isthmus invite create acme --account acme --topic orders --keep id", 0, "closed role")
 	acme.gets("consume orders-for-acme", `{"id":2}`)
 }
@@ -157,8 +156,7 @@ func TestWhatBecomesOfAMirrorsRecords(t *testing.T) {
 
 	shop.runs("mirror alter orders-for-acme --keep id --yes")
 	shop.runs("mirror describe orders-for-acme", "older records show more")
-	shop.runs("invite create acme --account acme --yes --topic orders --keep id", "still has older records")
-	shop.runs(change+"orders --keep id", "This deletes")
+	shop.runs(change+"orders --keep id --account acme", "This deletes")
 	if said := shop.runs("mirror describe orders-for-acme") + acme.runs("consume orders-for-acme"); strings.Contains(said, "older") || strings.Contains(said, "ada@") {
 		t.Errorf("the older records have stayed:\n%s", said)
 	}
@@ -188,17 +186,19 @@ func TestWhatBecomesOfAMirrorsRecords(t *testing.T) {
 func TestAnEndChangesNothingElse(t *testing.T) {
 	t.Parallel()
 	shop, acme := startShop(t)
-	acme.joins(shop.runs("invite create acme --account acme --yes --topic refunds --access write"))
+	code := shop.runs("invite create acme --account acme --yes --topic refunds --access write")
+	acme.joins(code)
 	shop.runs("invite create acme --topic refunds --until 10d --yes")
 	if said := shop.runs("grant list --group acme"); strings.Contains(said, "fetch") {
 		t.Errorf("a writer may read:\n%s", said)
 	}
-	acme.joins(shop.runs("invite create acme --yes --topic orders", "only after it has joined with the new invitation"))
+	shop.runs("invite create acme --yes --topic orders", "its agents need the role fetch")
+	acme.joins(code) // which restarts a playground's agent
 	acme.gets("consume orders", "ada@")
 	shop.runs("invite create acme --account acme --yes --topic orders --keep id")
 	shop.runs("invite create acme --topic orders --until 2030-01-01 --yes")
-	if said := shop.runs("grant list --group acme"); strings.Count(said, "2030-01-01") != 2 {
-		t.Errorf("both ways to orders must end then:\n%s", said)
+	if said := shop.runs("grant list --group acme"); strings.Count(said, "2030-01-01") != 1 || strings.Count(said, "orders") != 1 {
+		t.Errorf("the mirror must be the only way to orders, and end then:\n%s", said)
 	}
 	shop.types("", "invite create acme --account acme --share= --until 300d --yes", 2, "--share is empty")
 
@@ -211,7 +211,7 @@ func TestARemovalTakesOnlyWhatIsThePartners(t *testing.T) {
 	t.Parallel()
 	shop, acme := startShop(t)
 	shop.runs("mirror create archive --from refunds --share eu --yes")
-	shop.runs("grant delete shop-fetch-archive")
+	shop.runs("grant delete shop-fetch@eu")
 	shop.runs("topic create news --share eu")
 	acme.joins(shop.runs("invite create acme --account acme --yes --topic news"))
 	shop.runs("revoke acme --topic refunds", "nothing to change")

@@ -32,18 +32,6 @@ type accessRow struct {
 	Agents     int32                  `json:"agents"`
 }
 
-type enforced struct {
-	Enforced bool         `json:"enforced"`
-	Lost     []lostAccess `json:"lost"`
-}
-
-type lostAccess struct {
-	Group   string `json:"group"`
-	Access  string `json:"access"`
-	Agents  int32  `json:"agents"`
-	Command string `json:"command"`
-}
-
 type shareCheck struct {
 	Share   string   `json:"share"`
 	Live    int      `json:"live"`

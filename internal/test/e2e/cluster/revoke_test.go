@@ -136,7 +136,7 @@ func TestRevokePromisesNothingThatItCannotDo(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	at := " --control " + startControl(t).controlAddr()
-	d.types("", "revoke analytics"+at, 1, "nothing was revoked", "grant enforce")
+	d.types("", "revoke analytics"+at, 1, "nothing was revoked: no group analytics")
 	d.runs("grant create g --group analytics --access read --share default --yes" + at)
 	d.runs("group create idle" + at)
 	d.runs("revoke idle"+at, "isthmus revoke idle --undo")

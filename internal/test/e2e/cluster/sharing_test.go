@@ -126,11 +126,14 @@ func TestPeopleFindAskApproveAndReview(t *testing.T) {
 // TestBothSidesSeeReadingAndTheEnd: a request shows that its group reads, and the group's own agents report the end of its grant.
 func TestBothSidesSeeReadingAndTheEnd(t *testing.T) {
 	t.Parallel()
-	l := startSmallCluster(t)
+	l := startControl(t, distrustsAgents)
+	l.operate("grant", "create", "--group", "prod", "--access", "write")
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
 	l.operate("topic", "create", "events")
 	l.produce(l.client("prod"), texts("events", "a")...)
 	l.operate("request", "create", "--group", "analytics", "--topic", "events", "--until", "2d")
-	l.prints("request approve 1 --yes", "this was the first grant", "group prod (1 agent) has lost")
+	l.prints("request approve 1 --yes", "group analytics gains")
 	if got := l.consume("events"); got != "a\n" {
 		t.Errorf("read %q", got)
 	}

@@ -164,7 +164,8 @@ func TestProcessesWaitForEachOtherAndStopCleanly(t *testing.T) {
 	if status, _ := get(prodHTTP, "/healthz"); status != http.StatusOK {
 		t.Errorf("a waiting agent's /healthz is %d, want 200: it lives", status)
 	}
-	node := startProcess(t, "control", "--data-dir", filepath.Join(dir, "control"), "--bucket", "file://"+filepath.Join(dir, "bucket"), "--listen", control, "--http", controlHTTP)
+	node := startProcess(t, "control", "--data-dir", filepath.Join(dir, "control"), "--bucket", "file://"+filepath.Join(dir, "bucket"), "--listen", control, "--http", controlHTTP,
+		"--trust-agents")
 	for _, address := range []string{controlHTTP, prodHTTP, fetchHTTP} {
 		eventually.True(t, "everybody is ready", func() bool {
 			status, _ := get(address, "/readyz")

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package e2e
+package releases
 
 import (
 	"errors"
@@ -12,14 +12,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/isthmusdata/isthmus/internal/test/releases"
 	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
-// releasedProgram returns the program of the newest release. It builds the program from git, unless the cache has it.
-func releasedProgram(t *testing.T) string {
+// Program returns the program of the newest release. It builds the program from the repository at root, unless the cache has it.
+func Program(t *testing.T, root string) string {
 	t.Helper()
-	commit := releases.Newest().Commit
+	commit := Newest().Commit
 	dir := testcache.Path("released", commit)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
