@@ -15,7 +15,7 @@ ROOMY := -toolexec 'env GOGC=400 GOMEMLIMIT=2GiB'
 # Tools that scripts/tools.sh installs.
 BIN = $(shell . scripts/cache.sh && echo "$$cache")/tools/bin
 SEEDS ?= 300
-REACH_SEEDS ?= 2,3,100,101,102,103,104,105,106,107
+REACH_SEEDS ?= 1,2,100,101,102,103,104,105
 FIRST ?= 0
 MUTANTS ?= true
 COVERAGE ?= true
@@ -205,6 +205,9 @@ years: ## 400 days of a cluster in virtual time: its state, bucket and budgets m
 reach: build ## random changes of access in a playground: accounts must get what the owner has meant, and what each command and page says. REACH_SEEDS=7,100 runs others
 	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_REACH_SEEDS=$(REACH_SEEDS) \
 		go test -tags e2e -count=1 -timeout 1h -run '^TestAccountsGetWhatWasSaid$$' ./internal/test/e2e/cluster
+
+reach-mutants: ## build the program without each check that keeps a filter whole, and let the model of intent catch that
+	ISTHMUS_REACH_MUTANTS=true go test -tags e2e -count=1 -timeout 1h -run '^TestMutantsOfIntent$$' ./internal/test/e2e/cluster
 
 full-requests: ## fill each list of each Kafka request to its limit, and check what that costs. Needs 8 GiB. RUN=pattern runs some requests
 	go test -tags e2e -count=1 -timeout 1h -v -run 'TestFullLists/$(RUN)' ./internal/test/requestcost | grep -v '^=== '

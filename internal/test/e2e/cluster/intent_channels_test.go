@@ -36,6 +36,7 @@ var (
 	afterItsEnd = channel{"after the end has passed", nil, func(w *intentWorld, x wish) {
 		w.judge(wish{verb: renew, topic: x.topic, end: ended}, w.endSoon)
 		w.observe()
+		w.observeStandstill()
 		w.judge(x, w.command)
 	}}
 	byFile          = channel{"by a file", (*intentWorld).suitsFile, func(w *intentWorld, x wish) { w.judge(x, w.file) }}
@@ -44,7 +45,7 @@ var (
 )
 
 func withAccount(c channel) channel {
-	return channel{c.name + ", with --account", (*intentWorld).suitsScript, func(w *intentWorld, x wish) {
+	return channel{c.name + ", with --account", c.suits, func(w *intentWorld, x wish) {
 		x.withAccount = true
 		c.play(w, x)
 	}}
@@ -65,12 +66,16 @@ func (w *intentWorld) variables() []string {
 
 // run runs a command as shop, and keeps the invitation that it may print.
 func (w *intentWorld) run(args ...string) (succeeded bool) {
+	return w.runAt(w.shop, args...).ExitCode() == 0
+}
+
+func (w *intentWorld) runAt(d *desk, args ...string) *process {
 	variables := w.variables()
-	p := w.shop.begin(variables, "", args...)
+	p := d.begin(variables, "", args...)
 	code := p.wait()
 	w.t.Logf("$ %s isthmus %s\n%s%s[exit code %d]", strings.Join(variables, " "), strings.Join(args, " "), p.stdout.String(), p.stderr.String(), code)
 	w.invitation = cmp.Or(invitationText.FindString(p.stdout.String()), w.invitation)
-	return code == 0
+	return p
 }
 
 func (w *intentWorld) until(end int) string {
@@ -96,7 +101,20 @@ func (w *intentWorld) options(x wish) url.Values {
 	if x.table { // a table belongs to the topic that the partner reads
 		all = url.Values{"topic": {w.topicOf(x.topic, x.copied).name}, "access": {"table"}, "until": all["until"]}
 	}
+	switch {
+	case x.atOnce:
+		all["topic"] = []string{x.topic, x.topic + ":table", intentTargets[0] + ":write"}
+	case x.write && x.topic == inNewShare:
+		all["access"], all["share"] = []string{"write"}, []string{newShare}
+	case x.write:
+		all.Set("topic", x.topic+":write")
+	case x.only != "":
+		all.Set("access", x.only)
+	}
 	maps.DeleteFunc(all, func(_ string, values []string) bool { return values[0] == "" })
+	if x.empty != "" {
+		all.Set(x.empty, "")
+	}
 	return all
 }
 
@@ -106,29 +124,37 @@ func (w *intentWorld) arguments(x wish) []string {
 	if x.verb == give || x.verb == renew || x.verb == inviteAgain {
 		args = []string{"invite", "create", w.partner}
 	}
-	options := w.options(x)
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		args = append(args, "--"+name, options.Get(name))
-	}
 	if x.verb == undo {
 		args = append(args, "--undo")
 	}
+	if x.withAccount || (w.servers != nil && !w.model().joined) {
+		args = append(args, w.whoJoins(w.partner)...)
+	}
+	return append(args, w.flags(x)...)
+}
+
+// flags returns the terms of a wish, as all commands name them.
+func (w *intentWorld) flags(x wish) (flags []string) {
+	options := w.options(x)
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		for _, value := range options[name] {
+			flags = append(flags, "--"+name, value)
+		}
+	}
 	if x.copied && !x.isFilter() && !x.table {
-		args = append(args, "--mirror")
+		flags = append(flags, "--mirror")
 	}
-	if x.withAccount {
-		args = slices.Concat(args, []string{"--account", w.partner}, w.confirmations(x))
-	} else if old := w.model().terms[x.topic]; x.verb == give && x.isFilter() && x.dropsHalfOf(old.cut) {
-		args = append(args, "--widen-filters")
+	if x.verb == give && !x.unconfirmed && x.dropsHalfOf(w.model().terms[x.topic].cut) {
+		flags = append(flags, "--widen-filters")
 	}
-	return args
+	return flags
 }
 
 func (w *intentWorld) shellLine(x wish) string {
 	return strings.Join(w.variables(), " ") + " isthmus '" + strings.Join(w.arguments(x), "' '") + "'"
 }
 
-// confirmations returns only the flags that a file or a released script needs for a wish.
+// confirmations returns only the flags that a file needs for a wish.
 func (w *intentWorld) confirmations(x wish) (flags []string) {
 	old := w.model().terms[x.topic]
 	if !old.copied || x.unconfirmed || x.verb == renew {
@@ -143,29 +169,54 @@ func (w *intentWorld) confirmations(x wish) (flags []string) {
 	return flags
 }
 
-// createTable makes the table that a wish is for.
-func (w *intentWorld) createTable(x wish) {
+// prepare makes the table or the share that a wish needs.
+func (w *intentWorld) prepare(x wish) {
 	if name := w.topicOf(x.topic, x.copied); x.table && !strings.Contains(w.asks("table list -o json"), `"topic":"`+name.name+`"`) {
 		w.shop.runs("table create --format json --freshness 1s " + name.name)
 		w.reader.tables[name] = true
 	}
+	if x.topic == inNewShare && x.write && !w.model().revoked {
+		w.needShare(newShare)
+	}
+}
+
+func (w *intentWorld) needShare(name string) {
+	if !strings.Contains(w.asks("share list -o json"), `"name":"`+name+`"`) {
+		w.shop.runs("share create " + name)
+	}
+}
+
+// noteMade lets the partners try the target and the table that a granted wish has created.
+func (w *intentWorld) noteMade(x wish) {
+	target := x.topic
+	if x.atOnce {
+		name := w.topicOf(x.topic, x.copied)
+		w.shop.runs("table alter --freshness 1s " + name.name)
+		w.reader.tables[name], target = true, intentTargets[0]
+	}
+	if _, known := w.reader.written[target]; !known && (x.write || x.atOnce) {
+		w.reader.written[target] = nil
+	}
 }
 
 func (w *intentWorld) command(x wish) bool {
-	if x.verb == join {
-		w.shop.playing(w.partner).runs("join --yes " + w.invitation)
+	switch {
+	case x.verb == join:
+		w.join(w.partner, w.invitation)
 		return true
-	}
-	if x.verb == newPassword || x.verb == inviteAgain || (w.model().guest && !w.model().joined) {
+	case x.verb == newPassword || x.verb == inviteAgain || (w.model().guest && !w.model().joined):
 		return w.drawPassword(x)
 	}
-	w.createTable(x)
+	w.prepare(x)
 	return w.run(append(w.arguments(x), "--yes")...)
 }
 
 // drawPassword runs a command that gives the guest a password. The one before it must stop working.
 func (w *intentWorld) drawPassword(x wish) bool {
-	guest := &w.reader.guest
+	guest, known := w.reader.others[intentGuest]
+	if !known {
+		guest = playedAccount{Name: intentGuest, Kafka: w.guestAddress}
+	}
 	args, old := []string{"user", "password", guest.Name, "--group", guest.Name}, guest.password
 	if x.verb != newPassword {
 		args = append(w.arguments(x), "--guest", guest.Kafka, "--out", "-", "--yes")
@@ -177,6 +228,7 @@ func (w *intentWorld) drawPassword(x wish) bool {
 		return false
 	}
 	guest.password = decode[struct{ Password string }](w.t, p.stdout.String()).Password
+	w.reader.others[intentGuest] = guest
 	if old != "" {
 		awaitWrongPassword(w.t, guestClient(w.t, guest.Kafka, guest.Name, old))
 	}
@@ -198,49 +250,56 @@ func (w *intentWorld) endSoon(x wish) bool {
 	return false
 }
 
-// suitsScript leaves out what --account keeps doing for released scripts: it opens no closed role, and gives all grants their own end.
-func (w *intentWorld) suitsScript(x wish) bool {
-	m := w.model()
-	return !m.terms[x.topic].table && (!m.joined || m.has(func(t topicTerm) bool { return t.copied == x.copied }))
-}
-
 // suitsFile is false if the file would name a topic that a command has removed, which apply withholds.
 func (w *intentWorld) suitsFile(x wish) bool {
 	_, had := w.model().terms[x.topic]
-	return had || !w.filed[x.topic]
+	return (had || !w.filed[x.topic]) && !(x.atOnce && w.filed[intentTargets[0]])
 }
 
-// saveFile writes terms as an entry of partners. JSON is YAML too.
-func (w *intentWorld) saveFile(m intent) {
-	type entry struct {
-		Name   string   `json:"name"`
-		Access string   `json:"access"`
-		Until  string   `json:"until"`
-		Where  []string `json:"where,omitempty"`
-		Keep   []string `json:"keep,omitempty"`
-		Mirror bool     `json:"mirror,omitempty"`
-	}
-	var topics []entry
+// saveFile writes terms as an entry of partners. The topic of a wish gets what only a file's text has: a missing end, or an empty value.
+func (w *intentWorld) saveFile(m intent, x wish) {
+	var topics []any
 	for _, topic := range slices.Sorted(maps.Keys(m.terms)) {
 		t := m.terms[topic]
-		e := entry{Name: topic, Access: "read", Until: w.until(t.end), Keep: t.parts, Mirror: t.copied && !t.isFilter()}
+		var access []string
+		for name, has := range map[string]bool{"read": t.reads(), "table": t.table, "write": t.write} {
+			if has {
+				access = append(access, name)
+			}
+		}
+		entry := map[string]any{"name": topic, "access": sortedSet(access), "until": w.until(t.end)}
 		if t.tenants != nil {
-			e.Where = []string{t.where()}
+			entry["where"] = []string{t.where()}
 		}
-		if topics = append(topics, e); t.table {
-			topics = append(topics, entry{Name: w.topicOf(topic, t.copied).name, Access: "table", Until: e.Until})
+		if t.parts != nil {
+			entry["keep"] = t.parts
 		}
+		if t.copied && !t.isFilter() {
+			entry["mirror"] = true
+		}
+		if topic == x.topic && w.model().isOfKind(x, repeat) {
+			delete(entry, "until")
+		}
+		if topic == x.topic && x.empty != "" {
+			entry[strings.Replace(x.empty, "topic", "name", 1)] = ""
+		}
+		topics = append(topics, entry)
 	}
 	partners := []any{}
 	if len(topics) > 0 {
 		partners = append(partners, map[string]any{"name": w.partner, "account": w.reader.accounts()[w.partner].ID, "topics": topics})
 	}
-	text, err := json.Marshal(map[string]any{"partners": partners})
+	w.shop.saves("partners.yaml", w.asYAML(map[string]any{"partners": partners}))
+}
+
+// asYAML returns JSON, which is YAML too.
+func (w *intentWorld) asYAML(file map[string]any) string {
+	text, err := json.Marshal(file)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.t.Logf("partners.yaml: %s", text)
-	w.shop.saves("partners.yaml", string(text))
+	w.t.Logf("the file: %s", text)
+	return string(text)
 }
 
 func (w *intentWorld) apply(flags ...string) bool {
@@ -249,7 +308,7 @@ func (w *intentWorld) apply(flags ...string) bool {
 
 // fileTerms brings the file up to date with what commands have changed.
 func (w *intentWorld) fileTerms(flags ...string) {
-	if w.saveFile(w.model()); !w.apply(flags...) {
+	if w.saveFile(w.model(), wish{}); !w.apply(flags...) {
 		w.t.Fatal("a file with the present terms is refused")
 	}
 	w.noteFiled(w.model())
@@ -268,9 +327,9 @@ func (w *intentWorld) file(x wish) bool {
 		delete(w.filed, x.topic)
 		flags = append(flags, "--prune")
 	}
-	w.createTable(x)
+	w.prepare(x)
 	wanted, _ := w.model().after(x)
-	w.saveFile(wanted)
+	w.saveFile(wanted, x)
 	granted := w.apply(flags...)
 	if granted {
 		w.noteFiled(wanted)
@@ -304,7 +363,7 @@ func (w *intentWorld) console(x wish) (done bool) {
 			values.Set("whole", "on")
 		}
 	}
-	w.createTable(x)
+	w.prepare(x)
 	c := openReachConsole(&desk{w.t, w.shop.dir, slices.Concat(w.shop.env, w.variables())})
 	defer c.stops()
 	var page string

@@ -14,6 +14,11 @@ import (
 // intentSources are all in one share.
 var intentSources = []string{"orders", "prices", "refunds"}
 
+// intentTargets are the topics that a partner may come to write. They don't exist at first, and neither does newShare.
+var intentTargets = []string{"scores", "churn", inNewShare}
+
+const inNewShare, newShare = "leads", "inbox"
+
 // markedRecord has a text in each part that no other record or part has. The tenant's mark is only implied, because conditions read it.
 type markedRecord struct {
 	topic, tenant string
@@ -68,16 +73,22 @@ const (
 type topicTerm struct {
 	cut
 	copied, table bool
+	write         bool // of a target, which the partner doesn't read
+	tableOnly     bool
 	end           int
 	marks         []string // of the records that it includes so far
 	used          bool     // a record has ever passed
+	hadTable      bool
 }
+
+func (t topicTerm) reads() bool { return !t.write && !t.tableOnly }
 
 // intent is one partner's terms. Its methods change no value that a copy shares.
 type intent struct {
 	terms           map[string]topicTerm // by topic
 	joined, revoked bool
 	guest           bool // it reads only through the owner's agents, and needn't join
+	onServers       bool // its agents have no cloud account
 	records         []markedRecord
 	everCopied      []string // marks that may stay at the bucket until erasure
 }
@@ -93,6 +104,7 @@ const (
 	join
 	inviteAgain // a revoked guest, for one topic
 	newPassword
+	bypass // give a filtered topic itself, and leave the filter
 )
 
 // wish is a change that an owner asks for.
@@ -101,9 +113,13 @@ type wish struct {
 	topic string // empty: all
 	cut
 	copied, table bool
-	end           int  // 0: not said
-	withAccount   bool // the form of released scripts
-	unconfirmed   bool // without the flags that allow deleting records and showing more
+	write         bool
+	atOnce        bool   // read the topic, query its table, and write the first target
+	only          string // the one access that is removed: read or table
+	end           int    // 0: not said
+	empty         string // an option whose value is empty, as from an unset variable
+	withAccount   bool   // says who may join, and changes no term
+	unconfirmed   bool   // without the flags that allow deleting records and showing more
 }
 
 func (m intent) withRecords(records []markedRecord) intent {
@@ -130,8 +146,13 @@ func (m intent) after(x wish) (_ intent, granted bool) {
 	switch x.verb {
 	case give:
 		granted = m.give(x)
+		if x.atOnce {
+			m.give(wish{topic: intentTargets[0], write: true, end: x.end})
+		}
 		m.joined = m.joined || m.guest
-		return m, granted && !m.revoked
+		return m, granted && !m.revoked && x.empty == ""
+	case bypass:
+		return m, false
 	case inviteAgain:
 		for topic, t := range m.terms {
 			t.end = ended
@@ -148,7 +169,11 @@ func (m intent) after(x wish) (_ intent, granted bool) {
 		}
 		return m, !m.revoked && len(m.terms) > 0
 	case remove:
-		delete(m.terms, x.topic)
+		t := m.terms[x.topic]
+		t.table, t.tableOnly = x.only != "table", x.only == "read"
+		if m.terms[x.topic] = t; x.only == "" {
+			delete(m.terms, x.topic)
+		}
 	case revoke, undo:
 		m.revoked = x.verb == revoke
 	case join:
@@ -159,26 +184,31 @@ func (m intent) after(x wish) (_ intent, granted bool) {
 
 func (m *intent) give(x wish) (granted bool) {
 	old, had := m.terms[x.topic]
-	if x.withAccount && !m.joined { // a correction of the first invitation
-		clear(m.terms)
-	}
-	t := topicTerm{cut: x.cut, copied: x.copied, table: x.table, end: cmp.Or(x.end, old.end, m.earliestEnd())}
-	if x.withAccount {
-		t.end = cmp.Or(x.end, usualEnd)
-	}
+	t := topicTerm{cut: x.cut, copied: x.copied, table: x.table || x.atOnce, write: x.write, end: cmp.Or(x.end, old.end, m.earliestEnd())}
 	history := m.records
 	if had && old.copied == x.copied {
-		t.table = t.table || old.table
-		if inUse := old.table || (m.joined && old.used); inUse {
+		t.table, t.hadTable = t.table || old.table, old.hadTable
+		if inUse := old.hadTable || (m.joined && old.used); inUse {
 			history, t.used = nil, old.used
 			if !old.showsMoreThan(x.cut) {
 				t.marks = old.marks
 			}
 		}
 	}
+	t.hadTable = t.hadTable || t.table
 	m.set(x.topic, t, history)
 	changesFilter := old.copied && (old.showsMoreThan(x.cut) || x.showsMoreThan(old.cut))
 	return !x.unconfirmed || !changesFilter
+}
+
+// rebuilt returns the same terms in a cluster that has no records yet.
+func (m intent) rebuilt() intent {
+	m.terms, m.records, m.everCopied = maps.Clone(m.terms), nil, nil
+	for topic, t := range m.terms {
+		t.marks, t.used = nil, false
+		m.terms[topic] = t
+	}
+	return m
 }
 
 func (m intent) earliestEnd() (end int) {
@@ -192,10 +222,14 @@ func (m intent) has(is func(topicTerm) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(m.terms)), is)
 }
 
-func isDirect(t topicTerm) bool { return !t.copied }
+func isDirect(t topicTerm) bool { return !t.copied && !t.write }
+
+func (m intent) reachesBucket() bool { return !m.guest && !m.onServers }
 
 // mixes reports whether a partner who reaches the bucket has a topic without a copy beside a filtered one.
-func (m intent) mixes() bool { return !m.guest && m.has(isDirect) && m.has(topicTerm.isFilter) }
+func (m intent) mixes() bool {
+	return m.reachesBucket() && m.has(isDirect) && m.has(topicTerm.isFilter)
+}
 
 // readPath is a way in which a partner reads a topic, or its copy. At the bucket, the marks don't tell those apart.
 type readPath struct {
@@ -215,8 +249,10 @@ func (m intent) expected() (must, may map[readPath][]string) {
 		t, has := m.terms[topic]
 		atBucket := readPath{source: topic, by: byBucket}
 		if has && t.end != ended {
-			must[readPath{topic, t.copied, byAgents}] = t.marks
-			if t.copied {
+			if t.reads() {
+				must[readPath{topic, t.copied, byAgents}] = t.marks
+			}
+			if t.reads() && t.copied {
 				must[atBucket] = t.marks
 			}
 			if t.table {
@@ -224,15 +260,32 @@ func (m intent) expected() (must, may map[readPath][]string) {
 			}
 		}
 	}
-	if m.guest {
+	if !m.reachesBucket() {
 		maps.DeleteFunc(must, func(way readPath, _ []string) bool { return way.by != byAgents })
 		return must, must
 	}
 	maps.Copy(may, must)
 	for _, topic := range intentSources {
-		if len(m.terms) > 0 {
+		if m.has(func(t topicTerm) bool { return t.copied }) {
 			may[readPath{source: topic, by: byBucket}] = m.everCopied
 		}
 	}
 	return must, may
+}
+
+// writable returns the sorted topics that the partner must be able to write. It may write no other.
+func (m intent) writable() (topics []string) {
+	for topic, t := range m.terms {
+		if t.write && t.end != ended && m.joined && !m.revoked {
+			topics = append(topics, topic)
+		}
+	}
+	slices.Sort(topics)
+	return topics
+}
+
+// standsStill reports whether the copy of a topic must get no records, because the partner's access to it has ended.
+func (m intent) standsStill(topic string) bool {
+	t := m.terms[topic]
+	return t.copied && (t.end == ended || m.revoked)
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -20,10 +21,11 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// This file reads everything that a partner can read, from the beginning. It asks no command of isthmus.
+// This file reads everything that a partner can read, from the beginning, and tries what it can write. It asks no command of isthmus.
 
 var (
 	markedTenants = []string{"acme", "globex", "initech"}
@@ -50,6 +52,11 @@ type markReader struct {
 	serial   int
 	tables   map[reachTopic]bool
 	segments map[string][]string // marks, by key
+	written  map[string][]string // acknowledged marks of partners, by each target that a wish has named
+}
+
+func newMarkReader(p *prober) *markReader {
+	return &markReader{prober: p, tables: map[reachTopic]bool{}, segments: map[string][]string{}, written: map[string][]string{}}
 }
 
 // write writes a record of each tenant to each source.
@@ -76,11 +83,12 @@ func (p *markReader) write() (written []markedRecord) {
 type reading struct {
 	marks map[readPath][]string
 	next  map[reachTopic]int64 // position of a consumer that has read all records, if there were any
+	wrote []string             // topics
 }
 
 // read tries all topics in all ways. Only a refusal counts as getting nothing.
 func (p *markReader) read(group string, topics []reachTopic) (reading, error) {
-	got, accounts := reading{map[readPath][]string{}, map[reachTopic]int64{}}, p.accounts()
+	got, accounts := reading{marks: map[readPath][]string{}, next: map[reachTopic]int64{}}, p.accounts()
 	var (
 		fetches sync.WaitGroup
 		mu      sync.Mutex
@@ -109,8 +117,24 @@ func (p *markReader) read(group string, topics []reachTopic) (reading, error) {
 			}
 		})
 	}
+	targets := slices.Sorted(maps.Keys(p.written))
+	if len(targets) > 0 {
+		targets = append(targets, intentSources[0])
+	}
+	for _, topic := range targets {
+		p.serial++
+		mark := markedRecord{topic: topic, serial: p.serial}.mark("id")
+		fetches.Go(func() {
+			accepted, err := p.produce(accounts[group], topic, mark)
+			mu.Lock()
+			defer mu.Unlock()
+			if faults = append(faults, err); accepted {
+				got.wrote, p.written[topic] = sortedSet(append(got.wrote, topic)), append(p.written[topic], mark)
+			}
+		})
+	}
 	fetches.Wait()
-	if group == p.guest.Name { // it has no credentials to try at the bucket
+	if accounts[group].Env == nil { // it has no credentials to try at the bucket
 		return got, errors.Join(faults...)
 	}
 	for x := range p.tables {
@@ -125,18 +149,55 @@ func (p *markReader) read(group string, topics []reachTopic) (reading, error) {
 	return got, errors.Join(faults...)
 }
 
-const fromBeginning = -2 // as in ListOffsets
+var refusalsOfAgents = []error{kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.KafkaStorageError}
+
+// produce tries once to write a mark.
+func (p *markReader) produce(account playedAccount, topic, mark string) (accepted bool, err error) {
+	if account.Kafka == "" {
+		return false, nil
+	}
+	c, err := account.client(kgo.MaxVersions(kversion.V2_8_0()))
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	request, partition := kmsg.NewPtrProduceRequest(), kmsg.NewProduceRequestTopicPartition()
+	partition.Records = recordtest.Batch(recordtest.Options{Values: []string{mark}, Time: time.Now().UnixMilli()})
+	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{partition}}}
+	response, err := request.RequestWith(p.t.Context(), c.SeedBrokers()[0])
+	if err != nil {
+		return false, err
+	}
+	err = kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+	if err != nil && !slices.Contains(refusalsOfAgents, err) {
+		return false, fmt.Errorf("%s writes %s: %w", account.Name, topic, err)
+	}
+	return err == nil, nil
+}
+
+// checkWritten returns an error unless the owner's group reads all that partners have written.
+func (p *markReader) checkWritten() error {
+	for topic, written := range p.written {
+		marks, _, err := p.consume(p.accounts()["shop"], topic, fromBeginning)
+		if missing := without(written, marks); err != nil || len(missing) > 0 {
+			return errors.Join(err, fmt.Errorf("%s lacks %s", topic, missing))
+		}
+	}
+	return nil
+}
+
+// As in ListOffsets.
+const (
+	atEnd         = -1
+	fromBeginning = -2
+)
 
 // consume fetches until the position stops moving. It sends its own requests, because a consumer would hide refusals and reset its position.
 func (p *markReader) consume(account playedAccount, topic string, from int64) (marks []string, next int64, err error) {
 	if account.Kafka == "" {
 		return nil, 0, nil
 	}
-	options := []kgo.Opt{kgo.SeedBrokers(account.Kafka), kgo.MaxVersions(kversion.V2_8_0())} // later versions need the topic's id
-	if account.password != "" {
-		options = append(options, asUser(account.Name, account.password))
-	}
-	c, err := kgo.NewClient(options...)
+	c, err := account.client(kgo.MaxVersions(kversion.V2_8_0())) // later versions need the topic's id
 	if err != nil {
 		return nil, 0, err
 	}
@@ -153,10 +214,10 @@ func (p *markReader) consume(account playedAccount, topic string, from int64) (m
 		}
 		answer, moved := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: next}, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
 		switch {
-		case slices.Contains([]error{kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.KafkaStorageError}, answer.Err):
+		case slices.Contains(refusalsOfAgents, answer.Err):
 			return marks, next, nil
 		case errors.Is(answer.Err, kerr.OffsetOutOfRange) && from == fromBeginning && next == 0:
-			if moved, err = p.firstOffset(c, topic); err != nil || moved <= 0 {
+			if moved, err = p.offset(c, topic, fromBeginning); err != nil || moved <= 0 {
 				return nil, 0, errors.Join(answer.Err, err)
 			}
 		case answer.Err != nil || moved <= next:
@@ -169,9 +230,9 @@ func (p *markReader) consume(account playedAccount, topic string, from int64) (m
 	}
 }
 
-func (p *markReader) firstOffset(c *kgo.Client, topic string) (int64, error) {
+func (p *markReader) offset(c *kgo.Client, topic string, at int64) (int64, error) {
 	request, partition := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
-	partition.Timestamp = fromBeginning
+	partition.Timestamp = at
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
 	response, err := request.RequestWith(p.t.Context(), c.SeedBrokers()[0])
 	if err != nil {

@@ -45,12 +45,6 @@ type heldPlan struct {
 
 var stepLine = regexp.MustCompile(`step (\d+) of (\d+): (.*)`)
 
-func (w *intentWorld) must(err error) {
-	if w.t.Helper(); err != nil {
-		w.t.Fatal(err)
-	}
-}
-
 func (w *intentWorld) packetPipe() (out, in *os.File) {
 	var ends [2]int
 	w.must(unix.Pipe2(ends[:], unix.O_DIRECT|unix.O_CLOEXEC))
@@ -62,7 +56,7 @@ func (w *intentWorld) packetPipe() (out, in *os.File) {
 // hold starts a wish's plan, and lets it run to the end of the first step that last accepts. held is false if there is no such step.
 // A step that writes something counts as several, which end at its writes.
 func (w *intentWorld) hold(x wish, last func(step, steps int, text string) bool) (p heldPlan, held bool) {
-	w.createTable(x)
+	w.prepare(x)
 	out, in := w.packetPipe()
 	cmd := isthmus(slices.Concat(w.shop.env, w.variables()), append(w.arguments(x), "--yes", "--verbose")...)
 	cmd.Dir, cmd.Stderr = w.shop.dir, in

@@ -5,6 +5,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -18,47 +19,170 @@ import (
 
 // This file compares what the partners get with the model of intent. What a command prints doesn't count.
 
-// intentWorld is a playground in which shop changes the terms of one partner. The other partner's must stay as they are.
+// intentWorld is a cluster in which shop changes the terms of one partner. The other partner's must stay as they are.
 type intentWorld struct {
 	t      *testing.T
-	shop   *desk
+	deck   string
 	random *rand.Rand
-	reader *markReader
 	start  time.Time
 
 	partner, other string
+	guestAddress   string
+	names          int // that newName has made
 	// models has several values if the moment is unknown at which an unfinished plan took effect.
 	models   []intent
 	standing intent // of the other partner
 
-	invitation string          // the newest line
+	intentCluster
+}
+
+// intentCluster is what a rebuild replaces.
+type intentCluster struct {
+	shop       *desk
+	reader     *markReader
+	share      string       // of the sources
+	playground *process     // nil on plain servers
+	servers    *serversSite // nil in a playground
+
+	invitation string          // the newest code, while it works
+	agentHas   []string        // the roles with which the partner's agent was started
 	filed      map[string]bool // topics that the partner's file has named and not pruned
 	mirrors    []reachTopic
 	last       reading
 }
 
-func startIntentWorld(t *testing.T, seed uint64, guest bool) *intentWorld {
-	d := deskWithRealAccount(t)
-	startAccounts(d, "playground --accounts shop,analytics,ads")
+func startIntentWorld(t *testing.T, seed uint64, deck string) *intentWorld {
 	w := &intentWorld{
-		t: t, shop: d.playing("shop"), random: rand.New(rand.NewPCG(seed, 1)), start: time.Now().UTC().Truncate(time.Second),
-		reader:  &markReader{prober: newProber(d), tables: map[reachTopic]bool{}, segments: map[string][]string{}},
-		partner: reachPartners[seed%2], other: reachPartners[1-seed%2], filed: map[string]bool{},
+		t: t, deck: deck, random: rand.New(rand.NewPCG(seed, 1)), start: time.Now().UTC().Truncate(time.Second),
+		partner: reachPartners[seed%2], other: reachPartners[1-seed%2],
 	}
+	if deck == intentGuest {
+		w.partner, w.guestAddress = intentGuest, freeport.Of(t)
+	}
+	w.startCluster()
 	for _, name := range intentSources {
-		w.shop.runs("topic create --partitions 1 " + name)
+		w.shop.runs("topic create --partitions 1 --share " + w.share + " " + name)
 	}
-	empty := intent{terms: map[string]topicTerm{}}.withRecords(w.reader.write())
-	line := w.asks("invite create " + w.other + " --account " + w.other + " --topic orders --where tenant=initech --keep id --yes")
-	d.playing(w.other).runs("join --yes " + invitationText.FindString(line))
+	empty := intent{terms: map[string]topicTerm{}, onServers: deck == intentServers}.withRecords(w.reader.write())
+	invited := w.asks("invite create " + w.other + " " + strings.Join(w.whoJoins(w.other), " ") + " --topic orders --where tenant=initech --keep id --yes")
+	w.join(w.other, invitationText.FindString(invited))
 	w.models = []intent{empty}
-	if guest {
-		w.partner, w.models[0].guest = intentGuest, true
-		w.reader.guest = playedAccount{Name: intentGuest, Kafka: freeport.Of(t)}
-	}
+	w.models[0].guest = deck == intentGuest
 	w.standing, _ = empty.after(wish{topic: "orders", cut: cut{[]string{"initech"}, []string{"id"}}, copied: true})
 	w.standing.joined = true
 	return w
+}
+
+// startCluster starts an empty cluster, in which only shop has an agent.
+func (w *intentWorld) startCluster() {
+	if w.intentCluster = (intentCluster{share: "default", filed: map[string]bool{}}); w.deck == intentServers {
+		w.startServers()
+		return
+	}
+	d := deskWithRealAccount(w.t)
+	w.playground = startAccounts(d, "playground --accounts shop,analytics,ads,"+otherAdmin)
+	w.shop, w.reader = d.playing("shop"), newMarkReader(newProber(d))
+}
+
+// whoJoins returns the flags that make a code for a group.
+func (w *intentWorld) whoJoins(group string) []string {
+	if w.servers != nil {
+		return []string{"--server", w.servers.addresses[group]}
+	}
+	return []string{"--account", group}
+}
+
+// join starts a group's agent with a code.
+func (w *intentWorld) join(group, code string) {
+	if code == "" {
+		w.t.Fatalf("%s has no code", group)
+	}
+	if w.servers != nil {
+		w.reader.others[group] = w.servers.join(group, code)
+	} else {
+		w.shop.playing(group).runs("join --yes " + code)
+	}
+	if group == w.partner {
+		w.agentHas = w.neededRoles()
+	}
+}
+
+func (w *intentWorld) neededRoles() (roles []string) {
+	if w.model().has(topicTerm.reads) {
+		roles = append(roles, "fetch")
+	}
+	if w.model().has(func(t topicTerm) bool { return t.write }) {
+		roles = append(roles, "produce")
+	}
+	return roles
+}
+
+// restartAgent does what a partner must do after it has got another kind of access. In a playground, joining again restarts its agent.
+func (w *intentWorld) restartAgent() {
+	if m := w.model(); m.guest || !m.joined || m.revoked || len(without(w.neededRoles(), w.agentHas)) == 0 {
+		return
+	}
+	if w.invitation == "" {
+		w.invitation = w.newCode(w.partner)
+	}
+	w.join(w.partner, w.invitation)
+}
+
+// rebuild applies the cluster's export to an empty cluster, which the partners join.
+func (w *intentWorld) rebuild() {
+	if w.model().revoked { // an export has no revocations
+		w.judge(wish{verb: undo}, w.command)
+	}
+	// Only mirrors and tables with the usual settings are parts of a partner's entry.
+	for _, x := range w.mirrors {
+		w.shop.runs("mirror alter --yes --freshness 1s " + x.name)
+	}
+	w.setTablesFreshness("5m")
+	exported, old := w.shop.runs("export"), w.intentCluster
+	old.reader.writer.Close()
+	if old.servers != nil {
+		old.servers.stop()
+	} else {
+		old.playground.stops()
+	}
+	w.startCluster()
+	w.shop.saves("all.yaml", strings.ReplaceAll(exported, old.shop.dir, w.shop.dir))
+	applied := w.shop.runs("apply -f all.yaml")
+	w.setTablesFreshness("1s")
+	w.reader.tables = old.reader.tables
+	for topic := range old.reader.written {
+		w.reader.written[topic] = nil
+	}
+	w.models, w.standing = []intent{w.model().rebuilt()}, w.standing.rebuilt()
+	for _, group := range []string{w.other, w.partner} {
+		_, code, _ := strings.Cut(applied, "The invitation code for "+group+":")
+		switch {
+		case group == intentGuest:
+			w.drawPassword(wish{verb: renew})
+		case group == w.partner && len(w.model().terms) == 0:
+			w.models[0].joined = false
+		case w.servers != nil, strings.Contains(exported, "the entry of partner "+group): // apply prints no secret, and none for plain entries
+			w.join(group, w.newCode(group))
+		default:
+			w.join(group, invitationText.FindString(code))
+		}
+	}
+}
+
+func (w *intentWorld) setTablesFreshness(freshness string) {
+	for _, x := range decode[[]struct{ Topic string }](w.t, w.asks("table list -o json")) {
+		w.shop.runs("table alter --freshness " + freshness + " " + x.Topic)
+	}
+}
+
+func (w *intentWorld) newCode(group string) string {
+	return invitationText.FindString(w.shop.runs("invite create " + group + " --yes " + strings.Join(w.whoJoins(group), " ")))
+}
+
+func (w *intentWorld) must(err error) {
+	if w.t.Helper(); err != nil {
+		w.t.Fatal(err)
+	}
 }
 
 func (w *intentWorld) model() intent { return w.models[0] }
@@ -86,6 +210,12 @@ func (w *intentWorld) judge(x wish, ask func(wish) (granted bool)) (granted bool
 	}
 	if w.models = outcomes(w.models, x, granted); len(w.models) == 0 {
 		w.t.Fatalf("granted: %t, but the model says otherwise of %+v", granted, x)
+	}
+	if granted {
+		w.noteMade(x)
+	}
+	if granted && x.verb == revoke {
+		w.invitation = ""
 	}
 	return granted
 }
@@ -117,6 +247,7 @@ func without(texts, others []string) []string {
 
 // observe writes records, and waits until the partners get exactly what a model says.
 func (w *intentWorld) observe() {
+	w.restartAgent()
 	w.settle(func(got reading) error {
 		var faults []error
 		matching := slices.DeleteFunc(slices.Clone(w.models), func(m intent) bool {
@@ -129,12 +260,35 @@ func (w *intentWorld) observe() {
 		w.models = matching
 		return nil
 	})
+	eventually.Succeeds(w.t, "shop reads what the partner has written", w.reader.checkWritten)
 	parts := w.parts()
 	matching := slices.DeleteFunc(slices.Clone(w.models), func(m intent) bool { return !slices.Equal(parts, w.partsOf(m)) })
 	if len(matching) == 0 {
 		w.t.Fatalf("the cluster has %q, want %q", parts, w.partsOf(w.model()))
 	}
 	w.models = matching
+}
+
+// observeStandstill is for the time after an end, once observe has seen it take effect. The other partner's mirror gets new records meanwhile.
+func (w *intentWorld) observeStandstill() {
+	ends := func() map[string]int64 {
+		all := map[string]int64{}
+		for _, topic := range intentSources {
+			if name := w.topicOf(topic, true).name; w.model().standsStill(topic) {
+				eventually.Succeeds(w.t, "the end of "+name, func() (err error) {
+					all[name], err = w.reader.offset(w.reader.writer, name, atEnd)
+					return err
+				})
+			}
+		}
+		return all
+	}
+	if before := ends(); len(before) > 0 {
+		w.observe()
+		if after := ends(); !maps.Equal(before, after) {
+			w.t.Fatalf("mirrors copy for nobody: they ended at %v, and now at %v", before, after)
+		}
+	}
 }
 
 // observeBounds is for unfinished plans: of each topic, the partner may get no more than one of the models says.
@@ -165,6 +319,9 @@ func (m intent) check(got reading, exactly bool, topics ...string) error {
 			faults = append(faults, fmt.Errorf("%+v lacks %d marks: %s", way, len(missing), missing[:min(6, len(missing))]))
 		}
 	}
+	if exactly && !slices.Equal(got.wrote, m.writable()) {
+		faults = append(faults, fmt.Errorf("it writes %q, want %q", got.wrote, m.writable()))
+	}
 	return errors.Join(faults...)
 }
 
@@ -181,8 +338,8 @@ func (w *intentWorld) settle(check func(reading) error) {
 	w.standing = w.standing.withRecords(written)
 	w.awaitMirrors()
 	topics := slices.Clone(w.mirrors)
-	for _, name := range intentSources {
-		topics = append(topics, reachTopic{name, "default", name})
+	for _, name := range slices.Concat(intentSources, slices.Collect(maps.Keys(w.reader.written))) {
+		topics = append(topics, w.topicOf(name, false))
 	}
 	for group, check := range map[string]func(reading) error{w.partner: check, w.other: func(got reading) error { return w.standing.check(got, true, intentSources...) }} {
 		var got reading
@@ -207,6 +364,7 @@ func (w *intentWorld) awaitMirrors() {
 			Topic, Share, Source, Group string
 			Behind                      int64 `json:"offsets_behind"`
 			Freshness                   int64 `json:"freshness_ms"`
+			Paused                      bool
 		}](w.t, w.asks("mirror list -o json")) {
 			if m.Group != "shop" {
 				w.t.Fatalf("the group %s copies %s", m.Group, m.Topic)
@@ -215,7 +373,7 @@ func (w *intentWorld) awaitMirrors() {
 			if m.Freshness != 100 && !w.run("mirror", "alter", m.Topic, "--freshness", "100ms", "--yes") {
 				w.t.Fatal("the mirror's freshness stays")
 			}
-			w.mirrors, caughtUp = append(w.mirrors, reachTopic{m.Topic, m.Share, m.Source}), caughtUp && m.Behind == 0
+			w.mirrors, caughtUp = append(w.mirrors, reachTopic{m.Topic, m.Share, m.Source}), caughtUp && (m.Behind == 0 || m.Paused)
 		}
 		return caughtUp
 	})
@@ -258,7 +416,7 @@ func (w *intentWorld) parts() (got []string) {
 func (w *intentWorld) partsOf(m intent) (want []string) {
 	for topic, t := range m.terms {
 		name := w.topicOf(topic, t.copied).name
-		for access, has := range map[string]bool{"fetch": true, "table": t.table} {
+		for access, has := range map[string]bool{"fetch": t.reads(), "table": t.table, "produce": t.write} {
 			if has && t.end != ended && !m.revoked {
 				want = append(want, fmt.Sprint(access, " ", name, " until day ", t.end))
 			}
@@ -274,5 +432,8 @@ func (w *intentWorld) topicOf(source string, copied bool) reachTopic {
 	if copied {
 		return reachTopic{source + "-for-" + w.partner, "for-" + w.partner, source}
 	}
-	return reachTopic{source, "default", source}
+	if source == inNewShare {
+		return reachTopic{source, newShare, source}
+	}
+	return reachTopic{source, w.share, source}
 }

@@ -5,9 +5,6 @@ package cluster
 import (
 	"fmt"
 	"net/url"
-	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -33,14 +30,24 @@ var reachDeck = []reachMove{
 	{"invite", (*reachWorld).lacksSources, func(w *reachWorld, group string) moveResult {
 		return w.invite(group, "--topic "+drawn(w, reachSources...))
 	}},
+	{"try to bypass a filter", (*reachWorld).readsMirror, func(w *reachWorld, group string) moveResult {
+		result := w.change("grant create --group %s --access %s --topic orders", group, drawn(w, "read", "table"))
+		result.succeeded = !result.succeeded
+		return result
+	}},
 	{"a console form", (*reachWorld).readsMirror, (*reachWorld).submitForm},
 	{"share role", (*reachWorld).hasGrant, (*reachWorld).createRole},
 	{"grant delete", (*reachWorld).readsByKafka, func(w *reachWorld, group string) moveResult {
-		return w.change("grant delete %s", w.someGrant(group).Name)
+		w.deleted = w.someGrant(group)
+		return w.change("grant delete %s", w.deleted.Name)
 	}},
-	{"apply", (*reachWorld).lacksSources, (*reachWorld).applyFile},
-	{"share role --group", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
+	{"apply without cloud credentials", (*reachWorld).lostReading, (*reachWorld).giveBackWithoutCloud},
+	{"share role --group", (*reachWorld).hasClosedRole, func(w *reachWorld, group string) moveResult {
 		return w.change("share role --group %s", group)
+	}},
+	{"apply", (*reachWorld).lacksSources, func(w *reachWorld, group string) moveResult {
+		g := client.AccessGrant{Group: group, Access: drawn(w, "table", "read", "read", "read"), Share: "default", Topic: "prices"}
+		return w.applyFile(w.shop, group+"-filed", g)
 	}},
 	{"invite to a table", nil, func(w *reachWorld, group string) moveResult {
 		return w.invite(group, "--access table --topic "+drawn(w, w.topics...).name)
@@ -100,6 +107,14 @@ func (w *reachWorld) readsByKafka(group string) bool {
 
 func (w *reachWorld) hasGrant(group string) bool { return len(w.now.grantsOf(group)) > 0 }
 
+func (w *reachWorld) lostReading(group string) bool {
+	return w.deleted.Group == group && w.deleted.Access == "fetch"
+}
+
+func (w *reachWorld) hasClosedRole(group string) bool {
+	return w.hasAttempt(group, func(a attempt) bool { return w.now.obstacle(a) == roleClosed })
+}
+
 func (w *reachWorld) needsRole(a attempt) bool {
 	return w.now.obstacle(a) == noRole && (a.by == byTable || w.now.hasAgent[a.group])
 }
@@ -129,21 +144,7 @@ func attemptLine(d *desk, typed, line string) (code int, output string) {
 func (w *reachWorld) change(format string, args ...any) moveResult {
 	line := fmt.Sprintf(format, args...)
 	code, output := attemptLine(w.shop, "", line)
-	w.updateTableRoles(output)
 	return moveResult{code == 0, []telling{{by: line, text: output}}}
-}
-
-var tableRoleAdvice = regexp.MustCompile(`isthmus (share role \S+ --group \S+ --access table)`)
-
-// updateTableRoles follows a command's advice. A role's policy names its tables, so a new grant works only after that.
-func (w *reachWorld) updateTableRoles(output string) {
-	var lines []string
-	for _, match := range tableRoleAdvice.FindAllStringSubmatch(output, -1) {
-		lines = append(lines, match[1])
-	}
-	for _, line := range sortedSet(lines) {
-		attemptLine(w.shop, "", line+" --yes")
-	}
 }
 
 // invite invites a partner, who joins at once.
@@ -177,20 +178,30 @@ func (w *reachWorld) createRole(group string) moveResult {
 }
 
 // applyFile applies a file with one grant. Its diff must have said all that then happens.
-func (w *reachWorld) applyFile(group string) moveResult {
-	x := w.topics[w.random.IntN(len(reachSources))]
-	file := fmt.Sprintf("grants:\n- {name: %s-filed, group: %[1]s, access: %s, share: %s, topic: %s}\n", group, drawn(w, "table", "read", "read", "read"), x.share, x.name)
-	if err := os.WriteFile(filepath.Join(w.shop.dir, "grants.yaml"), []byte(file), 0o600); err != nil {
-		w.t.Fatal(err)
+func (w *reachWorld) applyFile(as *desk, name string, g client.AccessGrant) moveResult {
+	scope := ""
+	if g.Topic != "" {
+		scope = ", " + map[bool]string{false: "topic", true: "prefix"}[g.Prefix] + ": " + g.Topic
 	}
+	file := fmt.Sprintf("grants:\n- {name: %s, group: %s, access: %s, share: %s%s}\n", name, g.Group, g.Access, g.Share, scope)
+	as.saves("grants.yaml", file)
 	w.t.Log(file)
-	_, diff := attemptLine(w.shop, "", "diff -f grants.yaml")
-	result := w.change("apply -f grants.yaml --yes")
-	result.told = append([]telling{{by: "diff", text: diff}}, result.told...)
+	_, diff := attemptLine(as, "", "diff -f grants.yaml")
+	code, output := attemptLine(as, "", "apply -f grants.yaml --yes")
+	return moveResult{code == 0, []telling{{by: "diff", text: diff}, {by: "apply", text: output}}}
+}
+
+// giveBackWithoutCloud gives a deleted grant back as somebody who can't open its role.
+func (w *reachWorld) giveBackWithoutCloud(group string) moveResult {
+	if !w.lostReading(group) {
+		return moveResult{}
+	}
+	result := w.applyFile(w.shop.playing(otherAdmin), group+"-again", w.deleted)
+	result.succeeded = result.succeeded || rolesCommand.MatchString(result.told[1].text)
 	return result
 }
 
-// submitForm creates or ends a grant in the console. If the form asks whether to undo a filter, it answers yes.
+// submitForm creates or ends a grant in the console.
 func (w *reachWorld) submitForm(group string) moveResult {
 	form, values := "grant", url.Values{"group": {group}, "topic": {drawn(w, reachSources...)}, "access": {drawn(w, "fetch", "table")}, "until": {"30d"}}
 	if w.random.IntN(4) == 0 {
@@ -199,16 +210,7 @@ func (w *reachWorld) submitForm(group string) moveResult {
 	}
 	c := openReachConsole(w.shop)
 	defer c.stops()
-	question := ""
 	page, done := c.post(form, values)
-	if answer := undoAnswer.FindStringSubmatch(page); answer != nil {
-		values.Set("sure", answer[1])
-		question = page
-		page, done = c.post(form, values)
-	}
-	w.t.Logf("the form %s with %v\n%s\n%s", form, values, textOfPage(question), textOfPage(page))
-	w.updateTableRoles(textOfPage(page))
-	return moveResult{done, []telling{
-		{by: "the form's question", text: textOfPage(question), onlyVoids: true}, {by: "the form's result", text: textOfPage(page)},
-	}}
+	w.t.Logf("the form %s with %v\n%s", form, values, textOfPage(page))
+	return moveResult{done, []telling{{by: "the form's result", text: textOfPage(page)}}}
 }

@@ -55,10 +55,7 @@ func (c *reachConsole) post(form string, values url.Values) (page string, done b
 	return page, ok && strings.Contains(page, "Done: ")
 }
 
-var (
-	undoAnswer = regexp.MustCompile(`name="sure" value="(undo:[^"]+)"`)
-	htmlTag    = regexp.MustCompile(`<[^>]*>`)
-)
+var htmlTag = regexp.MustCompile(`<[^>]*>`)
 
 func textOfPage(page string) string {
 	if _, main, found := strings.Cut(page, "<main"); found {

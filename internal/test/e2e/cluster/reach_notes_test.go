@@ -13,10 +13,7 @@ import (
 // This file compares how a command has changed what the partners get with what the command said.
 
 // telling is a text that must describe a change by itself.
-type telling struct {
-	by, text  string
-	onlyVoids bool // it is a question about filters
-}
+type telling struct{ by, text string }
 
 var (
 	grantNote = regexp.MustCompile(`group (\w+) (gains|loses): (read|query the tables of) (?:all topics|the topics? (\S+)) of ([\w-]+)( from | at the bucket)?`)
@@ -74,9 +71,6 @@ func (w *reachWorld) checkNotes(before *reachState, told telling) error {
 		if !slices.Contains(w.possibleVoids(w.now), v) {
 			fault("the filter %v holds, but was said to be void", v)
 		}
-	}
-	if told.onlyVoids {
-		return errors.Join(faults...)
 	}
 	for _, a := range w.attempts() {
 		had, has := before.got.has(a), w.now.got.has(a)

@@ -24,7 +24,6 @@ const firstShuffledSeed = 100
 
 // States in which a command that looks only at grants gives a wrong answer.
 const (
-	sawVoid     = "a void filter"
 	sawClosed   = "a grant whose role is closed"
 	sawRevoked  = "a revocation that ends reading"
 	sawUndone   = "an undo that gives reading back"
@@ -33,14 +32,15 @@ const (
 	sawDiffRisk = "a file whose grant meets a missing or closed role"
 )
 
-var neededStates = []string{sawVoid, sawClosed, sawRevoked, sawUndone, sawBucket, sawTable, sawDiffRisk}
+var neededStates = []string{sawClosed, sawRevoked, sawUndone, sawBucket, sawTable, sawDiffRisk}
 
 // TestAccountsGetWhatWasSaid runs random commands in playgrounds. After each command, both partners try each topic: by Kafka, at the bucket
 // and by its table. In the subtest "answers", they must get what every command and page says. In the others, they must get what the owner
-// has meant, whatever was printed. ISTHMUS_REACH_SEEDS=2,100,101 runs other seeds.
+// has meant, whatever was printed. ISTHMUS_REACH_SEEDS=2,100,101 makes it a long run, with those seeds.
 func TestAccountsGetWhatWasSaid(t *testing.T) {
 	t.Parallel()
-	for text := range strings.SplitSeq(cmp.Or(os.Getenv("ISTHMUS_REACH_SEEDS"), strconv.Itoa(usualReachSeed)), ",") {
+	seeds := os.Getenv("ISTHMUS_REACH_SEEDS")
+	for text := range strings.SplitSeq(cmp.Or(seeds, strconv.Itoa(usualReachSeed)), ",") {
 		seed, err := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 		if err != nil {
 			t.Fatalf("ISTHMUS_REACH_SEEDS must be numbers with commas between them: %v", err)
@@ -48,7 +48,9 @@ func TestAccountsGetWhatWasSaid(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Run("answers", func(t *testing.T) { playAnswers(t, seed) })
 			for name := range intentDecks {
-				t.Run(name, func(t *testing.T) { playIntent(t, seed, name) })
+				if long := seeds != ""; long || !slices.Contains(longDecks, name) {
+					t.Run(name, func(t *testing.T) { playIntent(t, seed, name, long) })
+				}
 			}
 		})
 	}
@@ -89,6 +91,7 @@ type reachWorld struct {
 	saw    map[string]bool // states, and commands that have succeeded
 	// revoked has the partners that isthmus revoke has revoked, and that no command has concerned since.
 	revoked map[string]bool
+	deleted client.AccessGrant // by the newest grant delete
 }
 
 // reachState is the world between two commands. Apart from listed, nothing in it comes from the code that computes access.
@@ -101,13 +104,14 @@ type reachState struct {
 
 func startReachWorld(t *testing.T, seed uint64) *reachWorld {
 	d := deskWithRealAccount(t)
-	playground := startAccounts(d, "playground --accounts shop,analytics,ads")
+	playground := startAccounts(d, "playground --accounts shop,analytics,ads,"+otherAdmin)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("the playground's log:\n%s", playground.stderr.String())
 		}
 	})
 	w := &reachWorld{t: t, shop: d.playing("shop"), random: rand.New(rand.NewPCG(seed, 0)), prober: newProber(d), saw: map[string]bool{}, revoked: map[string]bool{}}
+	bindOtherAdmin(w.shop, w.prober)
 	for _, name := range reachSources {
 		w.shop.runs("topic create --partitions 1 " + name)
 		w.addTopic(reachTopic{name, "default", name})
@@ -163,6 +167,9 @@ func (w *reachWorld) observe() *reachState {
 	w.prober.writeRecords()
 	s := w.readState()
 	w.settle(s)
+	if voids := w.realVoids(s); len(voids) > 0 {
+		w.t.Fatalf("groups get around their filters: %v", voids)
+	}
 	w.checkAnswers(s)
 	return s
 }
@@ -170,7 +177,6 @@ func (w *reachWorld) observe() *reachState {
 func (w *reachWorld) noteStates(m reachMove, result moveResult, before *reachState) {
 	note := func(state string, is bool) { w.saw[state] = w.saw[state] || is }
 	note(m.name, result.succeeded)
-	note(sawVoid, len(w.realVoids(w.now)) > 0)
 	for _, a := range w.attempts() {
 		had, has := before.got.has(a), w.now.got.has(a)
 		onlyObjects := a.by == byBucket && w.prober.getsObjects[a.role()] && !w.now.mayGet(a.with(byAgents))
@@ -179,7 +185,7 @@ func (w *reachWorld) noteStates(m reachMove, result moveResult, before *reachSta
 		note(sawUndone, m.name == "revoke --undo" && a.by == byAgents && has && !had)
 		note(sawBucket, onlyObjects)
 		note(sawTable, a.by == byTable && has)
-		note(sawDiffRisk, m.name == "apply" && a.by != byTable && !before.mayGet(a) && w.now.obstacle(a) != "")
+		note(sawDiffRisk, strings.HasPrefix(m.name, "apply") && a.by != byTable && !before.mayGet(a) && w.now.obstacle(a) != "")
 	}
 }
 

@@ -6,9 +6,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -95,7 +97,17 @@ type playedAccount struct {
 	Kafka    string // empty: it has no agent
 	Env      map[string]string
 
-	password string // of a guest, which has no account
+	// A guest and a group on plain servers have no account, and their clients log in.
+	password string
+	tls      *tls.Config
+}
+
+func (a playedAccount) client(options ...kgo.Opt) (*kgo.Client, error) {
+	options = append(options, kgo.SeedBrokers(a.Kafka), kgo.DialTLSConfig(a.tls))
+	if a.password != "" {
+		options = append(options, asUser(a.Name, a.password))
+	}
+	return kgo.NewClient(options...)
 }
 
 func (a playedAccount) admin() aws.Config {
@@ -108,11 +120,11 @@ func (a playedAccount) admin() aws.Config {
 // prober acts as the accounts of a playground.
 type prober struct {
 	t       *testing.T
-	address string // of the playground
+	address string // of the playground, if there is one
 	writer  *kgo.Client
-	guest   playedAccount
-	newest  map[string]int64   // offset, by source. A mirror has the same offsets
-	objects map[attempt]string // key of an object with records of the attempt's topic
+	others  map[string]playedAccount // groups without an account
+	newest  map[string]int64         // offset, by source. A mirror has the same offsets
+	objects map[attempt]string       // key of an object with records of the attempt's topic
 	secrets segmenttest.Secrets
 	journal map[string]bool // keys of the parts from which secrets were collected
 	// getsObjects says, by role, whether it got a segment at its last attempt.
@@ -124,19 +136,24 @@ func newProber(d *desk) *prober {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	p := &prober{t: d.t, address: string(address), newest: map[string]int64{}, objects: map[attempt]string{}, journal: map[string]bool{}}
+	return startProber(d.t, string(address), map[string]playedAccount{})
+}
+
+func startProber(t *testing.T, address string, others map[string]playedAccount) *prober {
+	p := &prober{t: t, address: address, others: others, newest: map[string]int64{}, objects: map[attempt]string{}, journal: map[string]bool{}}
 	p.getsObjects = map[string]bool{}
-	if p.writer, err = kgo.NewClient(kgo.SeedBrokers(p.accounts()["shop"].Kafka), kgo.ProducerBatchCompression(kgo.NoCompression())); err != nil {
-		d.t.Fatal(err)
+	var err error
+	if p.writer, err = p.accounts()["shop"].client(kgo.ProducerBatchCompression(kgo.NoCompression())); err != nil {
+		t.Fatal(err)
 	}
-	d.t.Cleanup(p.writer.Close)
+	t.Cleanup(p.writer.Close)
 	return p
 }
 
 func (p *prober) accounts() map[string]playedAccount {
-	byName := map[string]playedAccount{}
-	if p.guest.Name != "" {
-		byName[p.guest.Name] = p.guest
+	byName := maps.Clone(p.others)
+	if p.address == "" {
+		return byName
 	}
 	for _, a := range decode[[]playedAccount](p.t, postedForm(p.t, http.DefaultClient, p.address+"/accounts", nil)) {
 		byName[a.Name] = a
