@@ -217,9 +217,10 @@ func TestHintsForAFilteredPartner(t *testing.T) {
 	shop.pastesHint(shop.hint("why refunds --group acme", "its request 2 waits", "To approve it"))
 	reads("prices", "fetch all 90d", "refunds", "fetch all 90d")
 
-	// Its agents were bound only to read, so writing takes another line.
+	// Its agents were bound only to read, so they must restart. In a playground, joining does that.
 	shop.runs("topic create scores")
-	shop.joinsWith(shop.hint("why scores --group acme --access write", "it has no grant"))
+	shop.pastesHint(shop.hint("why scores --group acme --access write", "it has no grant"))
+	acme.joins(shop.runs("invite create acme --account acme --yes"))
 	shop.says("why scores --group acme --access write", "✓")
 	reads("prices", "fetch all 90d", "refunds", "fetch all 90d", "scores", "produce all 90d")
 }

@@ -225,6 +225,7 @@ func TestARemovalTakesOnlyWhatIsThePartners(t *testing.T) {
 	}
 
 	// As after an interruption, the grant and the mirror are gone.
+	shop.runs("grant delete shop-produce@for-acme") // so the mirror needs a grant of its own
 	shop.runs("invite create acme --topic orders --keep id --yes")
 	shop.runs("grant delete acme-fetch-for-acme")
 	shop.runs("mirror delete orders-for-acme")
@@ -237,7 +238,7 @@ func TestAGrantForAMissingMirrorGoesWithItsSource(t *testing.T) {
 	shop, acme := startShop(t)
 	acme.joins(shop.runs("invite create acme --account acme --yes --topic refunds --mirror"))
 	shop.runs("share create wide --bucket s3://" + playedBucket)
-	shop.runs("grant create --group shop --access write --share wide") // so its mirrors need no grant of their own
+	shop.runs("grant describe shop-produce@wide") // so its mirrors need no grant of their own
 	for _, c := range []struct{ options, mirror, change string }{
 		{" --mirror-share wide", "orders-wide", "revoke acme --topic orders"},
 		{"", "orders-for-acme", "revoke acme --topic orders"},
@@ -307,5 +308,5 @@ func TestAnOwnerChangesTerms(t *testing.T) {
 	nobody.types("", "revoke analytics --topic checkouts", 1, "is still open")
 	w.owner.runs("access -o json", "open_roles")
 	w.owner.runs("revoke analytics --topic checkouts -o json", "close the role analytics/produce")
-	w.owner.types("", "invite create analytics --topic carts --access write --print sh", 1, "is still closed", "--restore")
+	w.owner.types("", "invite create analytics --topic carts --access write --print sh", 1, "is still closed", "isthmus share role --group analytics")
 }

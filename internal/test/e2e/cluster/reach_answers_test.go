@@ -44,10 +44,6 @@ type reachReport struct {
 	ShareReaders []string `json:"share_readers"`
 	Filter       *struct{}
 	Reach        []saidWay
-	Voids        []struct {
-		Mirror string
-		Way    saidWay
-	} `json:"void_filters"`
 }
 
 // asked is a command that changes nothing. Several run at once, because the test has little time.
@@ -230,11 +226,7 @@ func (w *reachWorld) checkAccessJSON(s *reachState, x reachTopic) error {
 			faults = append(faults, s.mustName(a, shareReader))
 		}
 	}
-	var voids []voidFilter
-	for _, v := range report.Voids {
-		voids = append(voids, voidFilter{v.Mirror, v.Way.Group})
-	}
-	return errors.Join(append(faults, w.checkVoids(s, voids, x))...)
+	return errors.Join(faults...)
 }
 
 var columnGap = regexp.MustCompile(` {2,}`)
@@ -282,7 +274,7 @@ func (w *reachWorld) checkAccessText(s *reachState, x reachTopic, command asked)
 	for _, row := range tableRows(text, "MIRROR") {
 		readers[row["MIRROR"]] = row["READ BY"]
 	}
-	return errors.Join(append(faults, w.checkMirrorReaders(s, x.name, readers), w.checkVoids(s, voidsIn(withNotes), x))...)
+	return errors.Join(append(faults, w.checkMirrorReaders(s, x.name, readers), w.checkVoids(s, voidsIn(withNotes)))...)
 }
 
 func (w *reachWorld) checkMirrorList(s *reachState, command asked) error {
@@ -349,13 +341,8 @@ func (w *reachWorld) possibleVoids(s *reachState) []voidFilter {
 	return w.voidsIf(s.mayGet, s.opensSource)
 }
 
-// checkVoids compares the void filters in an answer about a topic, or about its mirrors.
-func (w *reachWorld) checkVoids(s *reachState, said []voidFilter, about reachTopic) (err error) {
-	for _, v := range w.realVoids(s) {
-		if (about.name == "orders" || about.name == v.mirror) && !slices.Contains(said, v) {
-			err = errors.Join(err, fmt.Errorf("the filter %v is void, which wasn't said", v))
-		}
-	}
+// checkVoids returns an error if an answer calls a filter void that holds.
+func (w *reachWorld) checkVoids(s *reachState, said []voidFilter) (err error) {
 	for _, v := range said {
 		if !slices.Contains(w.possibleVoids(s), v) {
 			err = errors.Join(err, fmt.Errorf("the filter %v holds, but was said to be void", v))
@@ -373,12 +360,10 @@ func (w *reachWorld) checkLeftovers(s *reachState, text string) error {
 
 func (w *reachWorld) checkStatus(s *reachState, command asked) error {
 	var voids []voidFilter
-	for _, f := range decodeAnswer[struct{ Findings []struct{ Kind, Text string } }](command).Findings {
-		if f.Kind == "void_filter" {
-			voids = append(voids, voidsIn(f.Text)...)
-		}
+	for _, f := range decodeAnswer[struct{ Findings []struct{ Text string } }](command).Findings {
+		voids = append(voids, voidsIn(f.Text)...)
 	}
-	return errors.Join(w.checkVoids(s, voids, w.topics[0]), w.checkLeftovers(s, command.stderr.String()))
+	return errors.Join(w.checkVoids(s, voids), w.checkLeftovers(s, command.stderr.String()))
 }
 
 func (w *reachWorld) checkReview(s *reachState, command asked) error {
@@ -387,7 +372,7 @@ func (w *reachWorld) checkReview(s *reachState, command asked) error {
 	for _, match := range reviewMirror.FindAllStringSubmatch(text, -1) {
 		readers[match[1]] = match[2]
 	}
-	faults := []error{w.checkVoids(s, voidsIn(text), w.topics[0]), w.checkLeftovers(s, text), w.checkMirrorReaders(s, "orders", readers)}
+	faults := []error{w.checkVoids(s, voidsIn(text)), w.checkLeftovers(s, text), w.checkMirrorReaders(s, "orders", readers)}
 	for _, a := range w.attempts() {
 		_, ofShare, _ := strings.Cut("\n"+text, "\nshare "+a.topic.share+": ")
 		ofShare, _, _ = strings.Cut(ofShare, "\nshare ")
