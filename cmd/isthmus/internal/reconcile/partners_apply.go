@@ -146,6 +146,9 @@ func serverCommand(group, host string) string {
 
 // deadLines returns the invitations of the files' unchanged partners who can no longer join. A pipeline doesn't renew them unasked.
 func (p *Plan) deadLines() []client.Invitation {
+	if p.partners.view == nil { // the files have no partners
+		return nil
+	}
 	working := map[string]bool{}
 	for _, x := range p.Partners {
 		working[x.wish.Group] = true
