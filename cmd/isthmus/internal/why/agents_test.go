@@ -10,7 +10,7 @@ import (
 )
 
 func TestARevokedRoleIsRestoredAndAnotherRepaired(t *testing.T) {
-	for reason, want := range map[string]string{"AccessDenied with an explicit deny": "--group lab --role fetch --restore", "AccessDenied": "share role orders"} {
+	for reason, want := range map[string]string{"AccessDenied with an explicit deny": "isthmus share role --group lab", "AccessDenied": "share role orders"} {
 		agent := overview.Agent{Group: "lab", Roles: []string{"fetch"}, Faults: []overview.Fault{{Share: "orders", Role: "fetch", Reason: reason}}}
 		in := inquiry{Cluster: Cluster{Report: &overview.Report{Agents: []overview.Agent{agent}}}, Question: Question{Group: "lab", Access: "fetch"}, share: "orders", known: &reach.Map{}}
 		if c := in.bucket(); c.Result != No || !strings.Contains(c.Command, want) {
@@ -27,11 +27,11 @@ func TestAFailedCheckOfAnInvitationIsNamedWithItsRepair(t *testing.T) {
 		Cluster:  Cluster{Report: &overview.Report{Invitations: []client.Invitation{refused}}},
 		Question: Question{Group: "lab", Access: "fetch"}, share: "orders", access: client.GroupAccess{Allowed: true}, known: &reach.Map{},
 	}
-	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") || !strings.Contains(c.advice, "doctor --report with the group's --role-arn") {
+	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "isthmus share role --group lab") || !strings.Contains(c.advice, "doctor --report with the group's --role-arn") {
 		t.Errorf("without agents: %+v", c)
 	}
 	in.access.Agents = 1
-	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") {
+	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "isthmus share role --group lab") {
 		t.Errorf("with an agent: %+v", c)
 	}
 	for name, change := range map[string]func(*inquiry){
