@@ -174,7 +174,7 @@ func (k *Keeper) put(c *cluster, t task) error {
 		return err
 	}
 	facts.BucketAccount = cmp.Or(facts.BucketAccount, c.buckets[t.Share].account)
-	plan, err := flags.PlanBucketRole(k.o, k.o.Cmd, facts)
+	plan, err := flags.PlanBucketRole(k.o, facts)
 	switch {
 	case err != nil:
 		return err
@@ -212,7 +212,7 @@ func (k *Keeper) put(c *cluster, t task) error {
 }
 
 func (k *Keeper) create(flags *setup.Flags, plan *cloudsetup.Plan, facts client.BucketRoleFacts) (role client.ShareRole, result setup.BucketRoleResult, err error) {
-	form, err := flags.Decide(k.o.Cmd, k.o, plan, "")
+	form, err := flags.Decide(k.o, plan, "")
 	if errors.Is(err, setup.ErrDeclined) && flags.Step {
 		err = errors.New("it got no yes (in a script, give --yes or --print)")
 	}

@@ -9,11 +9,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // ClusterOf names the cluster of a command for a question.
-func ClusterOf(cmd *cobra.Command) string {
-	control := cmd.Flags().Lookup("control")
+func ClusterOf(flags *pflag.FlagSet) string {
+	control := flags.Lookup("control")
 	if control == nil {
 		return ""
 	}
@@ -43,12 +44,12 @@ func Confirm(ctx context.Context, in io.Reader, out io.Writer, what string) erro
 }
 
 // ConfirmOnTerminal asks a question, unless a flag has answered it or nobody is there to answer.
-func (o *Operator) ConfirmOnTerminal(cmd *cobra.Command, yes bool, what string) error {
-	if yes || !CanAsk(cmd) {
+func (o *Operator) ConfirmOnTerminal(yes bool, what string) error {
+	if yes || !o.CanAsk() {
 		return nil
 	}
 	o.Answered()
-	return Confirm(o.Life, cmd.InOrStdin(), o.Err, what+ClusterOf(cmd))
+	return Confirm(o.Life, o.In(), o.Err, what+ClusterOf(o.Flags()))
 }
 
 // AddYesFlag adds --yes to a command that asks only when something looks wrong.

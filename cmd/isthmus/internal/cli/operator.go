@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -39,9 +40,9 @@ type Operator struct {
 
 	Answered func() // called on the first response, to cancel the note about waiting
 
-	Cmd     *cobra.Command
 	Watcher Watcher // nil for an operator without a connection
 
+	cmd        *cobra.Command
 	onTerminal bool // Err is one
 }
 
@@ -66,10 +67,19 @@ func (o *Operator) watching(ctx context.Context, args []string, work func(contex
 func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
 	verbose := cmd.Flags().Lookup("verbose")
 	return &Operator{
-		Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: play.Advising(printable.Writer{To: cmd.ErrOrStderr()}), JSON: asJSON, Life: cmd.Context(), Cmd: cmd,
+		Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: play.Advising(printable.Writer{To: cmd.ErrOrStderr()}), JSON: asJSON, Life: cmd.Context(), cmd: cmd,
 		Verbose: verbose != nil && verbose.Value.String() == "true", onTerminal: IsTerminal(cmd.ErrOrStderr()),
 	}
 }
+
+// Flags returns the flags of the command.
+func (o *Operator) Flags() *pflag.FlagSet { return o.cmd.Flags() }
+
+// In returns the command's standard input.
+func (o *Operator) In() io.Reader { return o.cmd.InOrStdin() }
+
+// CanAsk reports whether a person sees the command's questions, and types the answers.
+func (o *Operator) CanAsk() bool { return CanAsk(o.cmd) }
 
 // Within runs a call with a time limit of its own, because a question or many steps may have come before it.
 func (o *Operator) Within(call func(context.Context) error) error {

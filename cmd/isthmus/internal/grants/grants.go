@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -87,13 +85,13 @@ func AccessFlag(typed string, allowed []string) (string, error) {
 	return access, nil
 }
 
-// CompleteAccess offers values of --access to a shell, in the manual's words.
-func CompleteAccess(allowed []string) cobra.CompletionFunc {
+// AccessWords returns the manual's words for values of --access.
+func AccessWords(allowed []string) []string {
 	offers := make([]string, len(allowed))
 	for i, access := range allowed {
 		offers[i] = topic.AccessWord(access)
 	}
-	return cli.OneOf(offers...)
+	return offers
 }
 
 // ByAccess is the filter --access of a list.

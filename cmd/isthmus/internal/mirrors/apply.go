@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -32,7 +30,7 @@ type Made struct {
 }
 
 // Apply says what the plan creates, asks once on a terminal, and creates it. A new plan continues after a failure.
-func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made Made, err error) {
+func (p *Plan) Apply(o *cli.Operator, cloud *setup.Flags) (made Made, err error) {
 	bucketroles.Of(o).Flags = cloud
 	steps := append(p.Preparation(o, cloud, &made), p.Creation(o, cloud.Talk(o), &made)...)
 	creates := append(p.creates(steps, o.Verbose), p.unattended()...)
@@ -45,10 +43,10 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 		}
 	}
 	p.Note(o)
-	if err := o.ConfirmOnTerminal(cmd, cloud.Yes || len(creates) == 0, "create this"); err != nil {
+	if err := o.ConfirmOnTerminal(cloud.Yes || len(creates) == 0, "create this"); err != nil {
 		return made, err
 	}
-	cloud.Yes = cloud.Yes || cli.CanAsk(cmd)
+	cloud.Yes = cloud.Yes || o.CanAsk()
 	if err := setup.Run(o, steps); err != nil {
 		return made, err
 	}

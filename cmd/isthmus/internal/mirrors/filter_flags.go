@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
@@ -29,8 +29,8 @@ type FilterFlags struct {
 }
 
 // AddFilterFlags adds them. Variables don't set them, because ISTHMUS_FORMAT and ISTHMUS_WHERE are meant for other commands.
-func AddFilterFlags(cmd *cobra.Command, at *brokers.Config) *FilterFlags {
-	x := &FilterFlags{flags: cmd.Flags(), brokers: at}
+func AddFilterFlags(flags *pflag.FlagSet, at *brokers.Config) *FilterFlags {
+	x := &FilterFlags{flags: flags, brokers: at}
 	cli.AddOnlyTyped(x.flags, func(f *pflag.FlagSet) {
 		f.StringVar(&x.format, "format", "", "how the mirror's filter reads values: json, or registry for those with the id of a schema (default: registry if the source has schemas)")
 		f.StringVar(&x.envelope, "envelope", "", "debezium: values are changes of rows, and paths name columns; debezium-full: and the table has REPLICA IDENTITY FULL; or none")
@@ -108,15 +108,15 @@ func (x *FilterFlags) CheckSame(ctx context.Context, o *cli.Operator, s *mirrorp
 // CheckStrayWord finds a word of a command line that directly follows a list of paths, as in --hash email phone. Such a word becomes the
 // name of a mirror or grant. Beside a * or the rest, the field that was meant would pass as it is, so the command is refused. Otherwise it
 // is only warned of, because released scripts may put a name there.
-func CheckStrayWord(cmd *cobra.Command, line []string) error {
-	if cmd.Flags().Lookup("hash") == nil { // the command takes no filter
+func CheckStrayWord(flags *pflag.FlagSet, warnTo io.Writer, line []string) error {
+	if flags.Lookup("hash") == nil { // the command takes no filter
 		return nil
 	}
-	keep, err := cmd.Flags().GetStringArray("keep")
+	keep, err := flags.GetStringArray("keep")
 	if err != nil {
 		return err
 	}
-	keepsUnnamed := cmd.Flags().Changed("drop") || cmd.Flags().Changed("keep-rest") ||
+	keepsUnnamed := flags.Changed("drop") || flags.Changed("keep-rest") ||
 		slices.ContainsFunc(splitLists(keep), func(path string) bool { return strings.HasSuffix(strings.TrimSpace(path), "*") })
 	for i, word := range line {
 		flag, value, joined := strings.Cut(word, "=")
@@ -124,7 +124,7 @@ func CheckStrayWord(cmd *cobra.Command, line []string) error {
 		if !joined && len(next) > 0 {
 			value, next = next[0], next[1:]
 		}
-		if !slices.Contains([]string{"--hash", "--keep", "--drop"}, flag) || len(next) == 0 || !slices.Contains(cmd.Flags().Args(), next[0]) {
+		if !slices.Contains([]string{"--hash", "--keep", "--drop"}, flag) || len(next) == 0 || !slices.Contains(flags.Args(), next[0]) {
 			continue
 		}
 		text := fmt.Sprintf("%q follows %s, but is taken for a name and not for a field: write %[2]s %[3]s, or put the name before the flags",
@@ -132,7 +132,7 @@ func CheckStrayWord(cmd *cobra.Command, line []string) error {
 		if flag == "--drop" || (flag == "--hash" && keepsUnnamed) {
 			return usage.Error{Err: errors.New(text)}
 		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", printable.Line(text))
+		fmt.Fprintln(warnTo, "warning:", printable.Line(text))
 	}
 	return nil
 }

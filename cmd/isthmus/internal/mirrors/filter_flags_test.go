@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -13,9 +13,9 @@ import (
 
 func flagsWith(t *testing.T, args ...string) *FilterFlags {
 	t.Helper()
-	cmd := &cobra.Command{}
-	i := AddFilterFlags(cmd, nil)
-	if err := cmd.ParseFlags(args); err != nil {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	i := AddFilterFlags(flags, nil)
+	if err := flags.Parse(args); err != nil {
 		t.Fatal(err)
 	}
 	return i

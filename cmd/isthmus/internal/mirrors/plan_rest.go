@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/dustin/go-humanize"
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -23,10 +23,10 @@ import (
 const sampled = 1000
 
 // AddBrokerFlags adds the flags with which a command reads a source's records. with names the options that need them.
-func AddBrokerFlags(cmd *cobra.Command, with string) *brokers.Config {
+func AddBrokerFlags(flags *pflag.FlagSet, with string) *brokers.Config {
 	at := brokers.Default()
-	at.AddFlags(cmd.Flags())
-	f := cmd.Flags().Lookup("brokers")
+	at.AddFlags(flags)
+	f := flags.Lookup("brokers")
 	f.Usage, f.Annotations = "with "+with+": "+f.Usage, map[string][]string{cli.AnyCluster: {}}
 	return &at
 }

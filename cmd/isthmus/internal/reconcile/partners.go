@@ -75,7 +75,7 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 	if k.view, err = mirrors.From(ctx, p.cluster.Cluster, planner.Parts...); err != nil {
 		return fmt.Errorf("read the partners: %w", err)
 	}
-	k.planner = planner.Planner{O: o, Cmd: p.options.Cmd, Cloud: setup.ForFiles()}
+	k.planner = planner.Planner{O: o, Cloud: setup.ForFiles()}
 	k.terms, k.accounts, k.bound = map[string]partners.Terms{}, map[string]client.Account{}, map[string]bool{}
 	for _, b := range k.view.Bindings {
 		for _, group := range append(slices.Clone(b.Member), b.Group) {
@@ -120,7 +120,7 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 		partner := byGroup[x.group]
 		if partner == nil {
 			partner = &Partner{wish: planner.Wish{
-				Group: x.group, Declared: true, Account: k.accounts[x.group], Guest: k.guests[x.group], Route: planner.Route(p.options.Cmd, nil),
+				Group: x.group, Declared: true, Account: k.accounts[x.group], Guest: k.guests[x.group], Route: planner.Route(k.planner.O, nil),
 				Uninvited: len(k.servers[x.group]) > 0,
 			}}
 			byGroup[x.group], all = partner, append(all, partner)

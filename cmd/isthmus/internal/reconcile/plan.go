@@ -8,8 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -25,8 +23,6 @@ type Options struct {
 	WidenFilters  bool // mirrors may show more than before
 	Adopt         bool // count all that the files name as created by them
 	OnlyShow      bool // the plan won't be applied, so the right view is enough
-
-	Cmd *cobra.Command // whose flags say how a new partner reaches the control plane
 }
 
 // Plan is what applying files would do.

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -26,7 +24,7 @@ type BucketRoleResult struct {
 }
 
 // PlanBucketRole plans the role of a share for a group, or takes the one of --bucket-role.
-func (f *Flags) PlanBucketRole(o *cli.Operator, cmd *cobra.Command, facts client.BucketRoleFacts) (*cloudsetup.Plan, error) {
+func (f *Flags) PlanBucketRole(o *cli.Operator, facts client.BucketRoleFacts) (*cloudsetup.Plan, error) {
 	role, atS3 := client.ShareRole{Group: facts.Group, Role: facts.Access}, strings.HasPrefix(facts.Share.Bucket, "s3://")
 	users := "The agents of "
 	if facts.Access == grants.Table {
@@ -63,8 +61,8 @@ func (f *Flags) PlanBucketRole(o *cli.Operator, cmd *cobra.Command, facts client
 	if atS3 && facts.BucketAccount == "" && f.Unattended && f.Print == "" {
 		return cloudsetup.InKnownAccount(facts, f.Options)
 	}
-	if atS3 && facts.BucketAccount == "" && (len(facts.Agents) > 0 || facts.Access == grants.Table) && f.Print == "" && cli.ConsoleClient(cmd.Context()) == nil {
-		ctx, cancel := context.WithTimeout(cmd.Context(), cli.AWSTimeout)
+	if atS3 && facts.BucketAccount == "" && (len(facts.Agents) > 0 || facts.Access == grants.Table) && f.Print == "" && cli.ConsoleClient(o.Life) == nil {
+		ctx, cancel := context.WithTimeout(o.Life, cli.AWSTimeout)
 		defer cancel()
 		var err error
 		if _, f.Account, err = cloudsetup.Caller(ctx, f.Options); err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
@@ -80,8 +80,7 @@ func (f *Flags) AsStep() *Flags {
 }
 
 // Add adds the flags that the owner of a bucket and an invited account both have.
-func (f *Flags) Add(cmd *cobra.Command) {
-	flags := cmd.Flags()
+func (f *Flags) Add(flags *pflag.FlagSet) {
 	f.memory = &memory{}
 	flags.BoolVarP(&f.Yes, "yes", "y", false, "create it without asking")
 	flags.StringVar(&f.Print, "print", "", "create nothing at the cloud, and print it instead: sh or terraform")
@@ -95,18 +94,17 @@ func (f *Flags) Add(cmd *cobra.Command) {
 }
 
 // AddFlags adds the flags of commands that create a share's role for a group.
-func AddFlags(cmd *cobra.Command) *Flags {
-	f, flags := AddAgentFlags(cmd), cmd.Flags()
+func AddFlags(flags *pflag.FlagSet) *Flags {
+	f := AddAgentFlags(flags)
 	flags.StringSliceVar(&f.Principals, "principal", nil, "access table: who may use the role instead of the group's whole account: an AWS account, role or user, self, or a service account of Google; can be repeated")
 	flags.StringVar(&f.ExternalID, "external-id", "", "access table at AWS, with --principal: the external id that the engine has chosen, or, each time, none for AWS's console (default: the share's, or CLUSTER/GROUP)")
 	return f
 }
 
 // AddAgentFlags is AddFlags without the flags for query engines.
-func AddAgentFlags(cmd *cobra.Command) *Flags {
+func AddAgentFlags(flags *pflag.FlagSet) *Flags {
 	f := &Flags{}
-	f.Add(cmd)
-	flags := cmd.Flags()
+	f.Add(flags)
 	flags.StringVar(&f.Role, "bucket-role", "", "use this role at the bucket instead of creating one, written as for isthmus share create --role; none: the agents' own credentials")
 	flags.StringVar(&f.Project, "project", "", "bucket at Google: project for the role's service account")
 	flags.StringVar(&f.AWSIssuer, "aws-issuer", "", "bucket at Azure: URL of the token issuer of the agents' AWS account")
@@ -154,13 +152,13 @@ func (f *Flags) Talk(o *cli.Operator) io.Writer {
 }
 
 // ReadLine returns the next line of standard input, or io.EOF.
-func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
+func (f *Flags) ReadLine(o *cli.Operator) (string, error) {
 	type result struct {
 		line string
 		err  error
 	}
 	if f.answers == nil {
-		f.answers = bufio.NewReader(cmd.InOrStdin())
+		f.answers = bufio.NewReader(o.In())
 	}
 	done, in := make(chan result, 1), f.answers
 	go func() {
@@ -173,8 +171,8 @@ func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
 			return "", r.err
 		}
 		return r.line, nil
-	case <-cmd.Context().Done():
-		return "", context.Cause(cmd.Context())
+	case <-o.Life.Done():
+		return "", context.Cause(o.Life)
 	}
 }
 
@@ -192,7 +190,7 @@ func answerIn(line string) string {
 }
 
 // Decide says what a plan creates, and asks whether to go on. It returns the form in which to print the plan, or "" to apply it.
-func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, question string) (form string, err error) {
+func (f *Flags) Decide(o *cli.Operator, p *cloudsetup.Plan, question string) (form string, err error) {
 	switch {
 	case f.Step && !o.Verbose && (f.Yes || f.Print != "" || f.agreed != nil): // the larger plan has named it
 	case !p.Empty():
@@ -201,18 +199,18 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 	case p.Note != "":
 		fmt.Fprintf(o.Err, "\n  %s\n\n", p.Note)
 	}
-	return f.Ask(cmd, o, question, !p.Empty())
+	return f.Ask(o, question, !p.Empty())
 }
 
 // Ask asks one question, unless a flag or an earlier answer has. A script answers on standard input. printable offers to print what the command
 // would create at a cloud. The answer is "" for yes, or a form to print.
-func (f *Flags) Ask(cmd *cobra.Command, o *cli.Operator, question string, printable bool) (answer string, err error) {
+func (f *Flags) Ask(o *cli.Operator, question string, printable bool) (answer string, err error) {
 	switch {
 	case f.Print != "":
 		return f.Print, nil
-	case cli.ConsoleClient(cmd.Context()) != nil && play.Current() != nil: // the credentials are made up
+	case cli.ConsoleClient(o.Life) != nil && play.Current() != nil: // the credentials are made up
 		return "", nil
-	case cli.ConsoleClient(cmd.Context()) != nil: // the person has confirmed a form, and this machine's credentials are not theirs
+	case cli.ConsoleClient(o.Life) != nil: // the person has confirmed a form, and this machine's credentials are not theirs
 		return AsShell, nil
 	case f.agreed != nil:
 		return *f.agreed, nil
@@ -225,8 +223,8 @@ func (f *Flags) Ask(cmd *cobra.Command, o *cli.Operator, question string, printa
 	}
 	for range 3 {
 		fmt.Fprintf(o.Err, "%s [%s] ", question, strings.Join(offered, "/"))
-		line, err := f.ReadLine(cmd)
-		if !cli.IsTerminal(cmd.InOrStdin()) || err != nil {
+		line, err := f.ReadLine(o)
+		if !cli.IsTerminal(o.In()) || err != nil {
 			fmt.Fprintln(o.Err)
 		}
 		if errors.Is(err, io.EOF) {

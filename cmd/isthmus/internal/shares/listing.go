@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -21,8 +20,8 @@ type listingFlags struct {
 }
 
 // AddListingFlags adds the flags of a share or a topic.
-func AddListingFlags(cmd *cobra.Command, what string) *listingFlags {
-	f, inherited := &listingFlags{flags: cmd.Flags()}, ""
+func AddListingFlags(flags *pflag.FlagSet, what string) *listingFlags {
+	f, inherited := &listingFlags{flags: flags}, ""
 	if what == "topic" {
 		inherited = "; default: its share's"
 	}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -212,12 +210,12 @@ func Warn(ctx context.Context, o *cli.Operator, losses ...*Loss) (bool, error) {
 }
 
 // Confirm warns of losses, and asks on a terminal. The answer may take longer than ctx lasts.
-func Confirm(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, what string, losses ...*Loss) error {
+func Confirm(ctx context.Context, o *cli.Operator, yes bool, what string, losses ...*Loss) error {
 	some, err := Warn(ctx, o, losses...)
 	if err != nil || !some {
 		return err
 	}
-	return o.ConfirmOnTerminal(cmd, yes, what)
+	return o.ConfirmOnTerminal(yes, what)
 }
 
 // Brief returns a note for a new topic whose retention may have been meant as months, or else "". Such a topic loses nothing yet.

@@ -78,13 +78,13 @@ the next one is due three months later. isthmus status reports a missed review, 
 	flags.BoolVar(&f.history, "history", false, "list the finished reviews")
 	flags.StringSliceVar(&f.numbers, "number", nil, "show the finished reviews with these numbers")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask before --end, as when there is no terminal")
-	cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error { return f.run(ctx, cmd, o) })
+	cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error { return f.run(ctx, o) })
 	output := flags.Lookup("output")
 	output.Value, output.Usage = htmlOutput{output.Value, &f.html}, "table, json, or html for a page to sign"
 	return cmd
 }
 
-func (f *reviewFlags) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator) error {
+func (f *reviewFlags) run(ctx context.Context, o *cli.Operator) error {
 	f.share = strings.TrimSpace(f.share)
 	switch {
 	case f.decides() && (f.history || len(f.numbers) > 0):
@@ -120,7 +120,7 @@ func (f *reviewFlags) run(ctx context.Context, cmd *cobra.Command, o *cli.Operat
 		return err
 	}
 	if len(f.end) > 0 {
-		if err := o.ConfirmOnTerminal(cmd, f.yes, "expire "+strings.Join(f.end, ", ")+" now"); err != nil {
+		if err := o.ConfirmOnTerminal(f.yes, "expire "+strings.Join(f.end, ", ")+" now"); err != nil {
 			return err
 		}
 	}

@@ -72,7 +72,7 @@ func newBinding() *cobra.Command {
 		newBindingCreate(), bindingObject.listCommand(cli.ByAny("group", func(b client.Binding) []string { return append([]string{b.Group}, b.Member...) })),
 		bindingObject.describeCommand("prod-agents"), newBindingAlter(),
 		bindingObject.deleteCommand("Delete a binding, and end the sessions that depend on it", "prod-agents"),
-		bindingObject.restoreCommand("prod-agents", func(ctx context.Context, o *cli.Operator, _ *cobra.Command, name string) error {
+		bindingObject.restoreCommand("prod-agents", func(ctx context.Context, o *cli.Operator, name string) error {
 			return o.Client.RestoreBinding(ctx, name)
 		}), newBindingIssuer())
 }

@@ -21,7 +21,7 @@ var Completions = cli.Completions{
 		"share NAME":   cli.Asked(cli.ShareNames),
 	},
 	Flags: map[string]cobra.CompletionFunc{
-		"access":              grants.CompleteAccess(grants.Accesses),
+		"access":              cli.OneOf(grants.AccessWords(grants.Accesses)...),
 		"binding --member":    cli.SeveralAsked(cli.AgentGroups),
 		"binding --own":       cli.SeveralAsked(cli.ShareNames),
 		"review --end":        cli.SeveralAsked(grants.Names),
@@ -29,10 +29,10 @@ var Completions = cli.Completions{
 		"review --number":     cli.Freely,
 		"review --output":     cli.OneOf("table", "json", "html"),
 		"review --shorten":    cli.Freely,
-		"revoke --access":     grants.CompleteAccess(revocable),
+		"revoke --access":     cli.OneOf(grants.AccessWords(revocable)...),
 		"share --remove-role": cli.Asked(shareRoles),
 		"share --role":        cli.Freely,
-		"share role --access": grants.CompleteAccess(grants.NamedRoles),
+		"share role --access": cli.OneOf(grants.AccessWords(grants.NamedRoles)...),
 	},
 	Free: []string{
 		"arn", "audience", "claim", "google-account", "id-prefixes", "issuer", "jwks", "subject", "topic-prefix", "unique-id",

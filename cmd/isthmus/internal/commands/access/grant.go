@@ -50,7 +50,7 @@ func newGrant() *cobra.Command {
 		restore)
 }
 
-func restoreGrant(ctx context.Context, o *cli.Operator, cmd *cobra.Command, name string) error {
+func restoreGrant(ctx context.Context, o *cli.Operator, name string) error {
 	return o.Client.RestoreGrant(o.Life, name)
 }
 
@@ -116,7 +116,7 @@ With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 	cmd.Flags().StringVar(&f.Group, "group", "", "group of agents")
 	cmd.Flags().StringVar(&f.Access, "access", "", "read (or fetch), write (or produce), jobs, offsets or table")
 	cmd.Flags().StringVar(&f.Share, "share", "default", "share that the group may use; a --topic that exists brings its own")
-	cloud, instead := setup.AddAgentFlags(cmd), dialogue.AddCopyFlags(cmd)
+	cloud, instead := setup.AddAgentFlags(cmd.Flags()), dialogue.AddCopyFlags(cmd.Flags())
 	cli.AddVerboseFlag(cmd, "each grant, role and step")
 	cmd.Flags().Lookup("yes").Usage = "go on after a warning, and create what --mirror needs, without asking"
 	f.Add(cmd.Flags())
@@ -149,7 +149,7 @@ With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 			return err
 		}
 		if instead.Wanted() {
-			return grantMirrors(ctx, dialogue.Dialogue{Planner: planner.Planner{O: o, Cmd: cmd, Cloud: cloud}, Copy: instead}, w, all)
+			return grantMirrors(ctx, dialogue.Dialogue{Planner: planner.Planner{O: o, Cloud: cloud}, Copy: instead}, w, all)
 		}
 		if err := placeGrants(ctx, o, w, all, f.Share); err != nil {
 			return err
@@ -162,7 +162,7 @@ With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 		if err := nameGrants(w, all, args); err != nil {
 			return err
 		}
-		if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
+		if err := confirmGrants(ctx, o, cloud.Yes, w, all); err != nil {
 			return err
 		}
 		return putGrants(o, w, all, func(old, g client.AccessGrant) error {
@@ -212,7 +212,7 @@ func newGrantAlter() *cobra.Command {
 			}
 		}
 		grants.Number(w, all)
-		if err := confirmGrants(ctx, o, cmd, *yes, w, all); err != nil {
+		if err := confirmGrants(ctx, o, *yes, w, all); err != nil {
 			return err
 		}
 		return putGrants(o, w, all, func(old, g client.AccessGrant) error {

@@ -23,7 +23,7 @@ func grantMirrors(ctx context.Context, d dialogue.Dialogue, w client.AccessConfi
 	if err != nil {
 		return err
 	}
-	if names := d.Cmd.Flags().Args(); len(names) > 0 {
+	if names := d.O.Flags().Args(); len(names) > 0 {
 		for i, g := range all {
 			all[i] = d.Copy.ForMirror(g)
 		}
@@ -32,7 +32,7 @@ func grantMirrors(ctx context.Context, d dialogue.Dialogue, w client.AccessConfi
 		}
 	}
 	for i, g := range all {
-		topics[i].Grant.Name, topics[i].KeepsEnd = g.Name, !d.Cmd.Flags().Changed("until")
+		topics[i].Grant.Name, topics[i].KeepsEnd = g.Name, !d.O.Flags().Changed("until")
 	}
 	p, err := d.Run(planner.Wish{Group: all[0].Group, Put: topics, Uninvited: true})
 	if err != nil {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
@@ -80,7 +78,7 @@ func nameGrants(w client.AccessConfig, all []client.AccessGrant, args []string) 
 }
 
 // confirmGrants notes the names that don't exist yet, and asks if one looks like a mistake.
-func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, w client.AccessConfig, all []client.AccessGrant) error {
+func confirmGrants(ctx context.Context, o *cli.Operator, yes bool, w client.AccessConfig, all []client.AccessGrant) error {
 	if err := noteGrants(ctx, o, w, all...); err != nil {
 		return err
 	}
@@ -93,7 +91,7 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 		return err
 	}
 	if wrong || o.Sight(ctx).Misspelt("group", all[0].Group, groups) {
-		if err := o.ConfirmOnTerminal(cmd, yes, "grant it anyway"); err != nil {
+		if err := o.ConfirmOnTerminal(yes, "grant it anyway"); err != nil {
 			return err
 		}
 	}

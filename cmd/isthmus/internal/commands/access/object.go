@@ -108,13 +108,13 @@ func (n object[T]) describeCommand(example string) *cobra.Command {
 }
 
 // restoreCommand undoes what a person has taken away from one of Terraform's objects.
-func (n object[T]) restoreCommand(example string, restore func(context.Context, *cli.Operator, *cobra.Command, string) error) *cobra.Command {
+func (n object[T]) restoreCommand(example string, restore func(context.Context, *cli.Operator, string) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "restore NAME", Short: "Give back a " + n.what + " that Terraform names, and that somebody has deleted or limited", Args: cobra.ExactArgs(1),
 		Example: "  isthmus " + n.what + " restore " + example,
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		if err := restore(ctx, o, cmd, args[0]); err != nil {
+		if err := restore(ctx, o, args[0]); err != nil {
 			return err
 		}
 		x, err := n.get(o.Life, o, args[0]) // a question may have used up the time of ctx

@@ -26,7 +26,6 @@ import (
 
 // revokeCommand is one run of isthmus revoke.
 type revokeCommand struct {
-	cmd            *cobra.Command
 	cloud          *setup.Flags
 	undo           bool
 	topics, shares []string
@@ -58,7 +57,7 @@ and iam:DeleteRolePolicy in the bucket's account.`,
   isthmus revoke analytics
   isthmus revoke analytics --undo`,
 	}
-	c := &revokeCommand{cmd: cmd, cloud: setup.NewFlags()}
+	c := &revokeCommand{cloud: setup.NewFlags()}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringArrayVar(&c.topics, "topic", nil, "revoke only the access to this topic, and delete the group's own mirror of it; can be repeated")
 		f.StringArrayVar(&c.shares, "share", nil, "revoke only the access to this share; can be repeated")
@@ -161,7 +160,7 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 	} else {
 		question, command = fmt.Sprintf("Revoke the %s access of %s", topic.AccessWord(access), group), command+" --access "+topic.AccessWord(access)
 	}
-	if err := o.ConfirmOnTerminal(c.cmd, c.cloud.Yes, question); err != nil {
+	if err := o.ConfirmOnTerminal(c.cloud.Yes, question); err != nil {
 		return err
 	}
 	r.Mark = revocation.Marker(o, w)

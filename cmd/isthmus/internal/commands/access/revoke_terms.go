@@ -51,8 +51,8 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 			names = append(names, name)
 		}
 	}
-	c.cloud.Yes = c.cloud.Yes || !cli.CanAsk(c.cmd) // as for a whole group
-	p, err := dialogue.Dialogue{Planner: planner.Planner{O: o, Cmd: c.cmd, Cloud: c.cloud}}.Run(w)
+	c.cloud.Yes = c.cloud.Yes || !o.CanAsk() // as for a whole group
+	p, err := dialogue.Dialogue{Planner: planner.Planner{O: o, Cloud: c.cloud}}.Run(w)
 	if p != nil { // also after a failure, for what is gone
 		err = errors.Join(err, keepFromFiles(o, group))
 	}

@@ -35,7 +35,7 @@ func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.
 	if _, isGuest := w.Guest(group); isGuest {
 		o.Note("this makes the guest's old passwords work again. If one has leaked, replace it first: %s", invite.PasswordCommand(group))
 	}
-	if err := o.ConfirmOnTerminal(c.cmd, c.cloud.Yes, fmt.Sprintf("give group %s back the access that it lost on %s,", group, words.ShortDay(taken.At))); err != nil {
+	if err := o.ConfirmOnTerminal(c.cloud.Yes, fmt.Sprintf("give group %s back the access that it lost on %s,", group, words.ShortDay(taken.At))); err != nil {
 		return err
 	}
 	r, away, err := restore(o, taken, bindings, back)

@@ -73,7 +73,7 @@ With --bucket and without --kms-key, it has no KMS key, and create warns if anot
 	}
 	cmd.Flags().StringVar(&f.bucket, "bucket", "", "URL of the bucket, such as s3://acme-orders/prefix, gs://acme-orders or azblob://orders?account=acme (default: that of the share default)")
 	f.add(cmd.Flags())
-	listing := shares.AddListingFlags(cmd, "share")
+	listing := shares.AddListingFlags(cmd.Flags(), "share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if err := shares.CheckBucket(f.bucket); err != nil && cmd.Flags().Changed("bucket") {
 			return usage.Error{Err: fmt.Errorf("--bucket: %w", err)}
@@ -134,7 +134,7 @@ Agents learn of the change with their next heartbeat.
 	f.add(cmd.Flags())
 	cli.AddYesFlag(cmd)
 	cmd.Flags().StringArrayVar(&f.noRoles, "remove-role", nil, "role to remove, GROUP/ROLE; can be repeated")
-	listing := shares.AddListingFlags(cmd, "share")
+	listing := shares.AddListingFlags(cmd.Flags(), "share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		roles, err := parseShareRoles(f.roles)
 		if err != nil {

@@ -40,7 +40,7 @@ If a group still has older agents, encrypt names it and asks first. Without a te
 		case e.Encrypted:
 			return o.Print(result, "", [][]any{{"share " + s.Name + " is already encrypted: there is nothing to do"}})
 		case len(e.OlderGroups) > 0:
-			if err := confirmShutOut(cmd, o, s.Name, e.OlderGroups, *yes); err != nil {
+			if err := confirmShutOut(o, s.Name, e.OlderGroups, *yes); err != nil {
 				return err
 			}
 		}
@@ -61,13 +61,13 @@ type encryptResult struct {
 }
 
 // confirmShutOut takes no silence for consent, because the applications of these groups stop, and the switch can't be undone.
-func confirmShutOut(cmd *cobra.Command, o *cli.Operator, share string, groups []string, yes bool) error {
+func confirmShutOut(o *cli.Operator, share string, groups []string, yes bool) error {
 	loss := fmt.Sprintf("the agents before version 0.7 of %s can neither read nor write share %s once it is encrypted", nameGroups(groups), share)
-	if !yes && !cli.CanAsk(cmd) {
+	if !yes && !o.CanAsk() {
 		return fmt.Errorf("nothing was changed: %s: upgrade them, or add --yes", loss)
 	}
 	o.Note("%s", loss)
-	return o.ConfirmOnTerminal(cmd, yes, "permanently encrypt share "+share)
+	return o.ConfirmOnTerminal(yes, "permanently encrypt share "+share)
 }
 
 func nameGroups(names []string) string {

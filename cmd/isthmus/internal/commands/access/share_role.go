@@ -36,7 +36,7 @@ It uses this machine's credentials: those of AWS, or gcloud or az. With --print 
 	}
 	cmd.Flags().StringVar(&group, "group", "", "group of agents")
 	cmd.Flags().StringVar(&access, "access", grants.Fetch, "read (or fetch), write (or produce), jobs or table")
-	flags := setup.AddFlags(cmd)
+	flags := setup.AddFlags(cmd.Flags())
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose agents use the role")}
@@ -75,7 +75,7 @@ It uses this machine's credentials: those of AWS, or gcloud or az. With --print 
 // checkWholeGroup refuses what makes no sense for all of a group's roles.
 func checkWholeGroup(ctx context.Context, o *cli.Operator, group string) error {
 	for _, name := range []string{"access", "bucket-role", "principal", "external-id"} {
-		if cli.Typed(o.Cmd.Flags(), name) {
+		if cli.Typed(o.Flags(), name) {
 			return usage.Error{Err: fmt.Errorf("--%s is for one role: name its share, as in isthmus share role default --group %s", name, group)}
 		}
 	}

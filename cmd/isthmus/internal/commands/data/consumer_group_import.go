@@ -64,7 +64,7 @@ isthmus consumer-group follow keeps copying the offsets of many consumer groups 
 			return err
 		}
 		o.Note("stop jobs such as Flink's first: they commit without being members, and one whose positions don't move for %v goes unnoticed", mirrors.Quiet)
-		if err := o.ConfirmOnTerminal(cmd, *yes, "import the positions of consumer group "+args[0]); err != nil {
+		if err := o.ConfirmOnTerminal(*yes, "import the positions of consumer group "+args[0]); err != nil {
 			return err
 		}
 		var done importedGroup

@@ -49,7 +49,7 @@ func newTopicCreate() *cobra.Command {
 	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 1, "number of partitions")
 	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config, KEY=VALUE; can be repeated")
 	cmd.Flags().StringVar(&share, "share", "", "share of the topic, which can't change later; default: the share named default")
-	listing, contract := shares.AddListingFlags(cmd, "topic"), addContractFlags(cmd)
+	listing, contract := shares.AddListingFlags(cmd.Flags(), "topic"), addContractFlags(cmd)
 	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		pairs, err := parsePairs(configs)
 		if err = cmp.Or(err, contract.check()); err != nil {
@@ -273,7 +273,7 @@ func newTopicAlter() *cobra.Command {
 	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 0, "new number of partitions, which can only grow")
 	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config to set, KEY=VALUE; can be repeated")
 	cmd.Flags().StringArrayVar(&unsetConfigs, "unset-config", nil, "topic config to reset to its default; can be repeated")
-	listing, contract, yes := shares.AddListingFlags(cmd, "topic"), addContractFlags(cmd), cli.AddYesFlag(cmd)
+	listing, contract, yes := shares.AddListingFlags(cmd.Flags(), "topic"), addContractFlags(cmd), cli.AddYesFlag(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		pairs, err := parsePairs(configs)
 		if err = cmp.Or(err, contract.check()); err != nil {
@@ -287,7 +287,7 @@ func newTopicAlter() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := topics.Confirm(ctx, o, cmd, *yes, "alter topic "+args[0], losses...); err != nil {
+			if err := topics.Confirm(ctx, o, *yes, "alter topic "+args[0], losses...); err != nil {
 				return err
 			}
 			var cancel context.CancelFunc

@@ -26,7 +26,6 @@ type planFlags struct {
 }
 
 func (p *planFlags) add(cmd *cobra.Command) {
-	p.Cmd = cmd
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringArrayVarP(&p.paths, "file", "f", nil, "a file, a folder with YAML files, or - for standard input; can be repeated")
 		f.BoolVar(&p.Prune, "prune", false, "delete what these files have created and no longer name")
@@ -162,7 +161,7 @@ func confirm(cmd *cobra.Command, o *cli.Operator, shown *reconcile.Plan, newPlan
 			return nil, err
 		}
 	}
-	if err := o.ConfirmOnTerminal(cmd, false, "make "+words.CountOf(int64(len(shown.Changes)), "change")); err != nil {
+	if err := o.ConfirmOnTerminal(false, "make "+words.CountOf(int64(len(shown.Changes)), "change")); err != nil {
 		return nil, err
 	}
 	fresh, err := newPlan()

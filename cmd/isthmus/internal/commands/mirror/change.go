@@ -76,12 +76,12 @@ it deletes, and asks on a terminal.
 			plan.Note(o)
 			noteSkippedHistory(o, all, changes)
 		}
-		if err := confirmChanges(ctx, o, cmd, s.cloud.Yes, wider, changes); err != nil {
+		if err := confirmChanges(ctx, o, s.cloud.Yes, wider, changes); err != nil {
 			return err
 		}
 		var made mirrors.Made
 		if takeOver != nil {
-			if made, err = takeOver.Apply(o, cmd, s.cloud); err != nil {
+			if made, err = takeOver.Apply(o, s.cloud); err != nil {
 				return err
 			}
 		}

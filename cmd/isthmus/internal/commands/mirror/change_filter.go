@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -51,10 +50,10 @@ func inFull(f *mirrorpb.Filter) string {
 }
 
 // confirmChanges takes no silence for a yes to a wider filter, because what readers have got can't be taken back.
-func confirmChanges(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
+func confirmChanges(ctx context.Context, o *cli.Operator, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
 	var what, trimmed, shortened []string
 	if len(wider) > 0 {
-		if !yes && !cli.CanAsk(cmd) {
+		if !yes && !o.CanAsk() {
 			return errors.New("nothing was changed: a wider filter needs a yes (in a script, give --yes)")
 		}
 		what = append(what, "widen the filter of "+strings.Join(wider, ", "))
@@ -77,5 +76,5 @@ func confirmChanges(ctx context.Context, o *cli.Operator, cmd *cobra.Command, ye
 	if len(trimmed) > 0 {
 		what = append(what, "delete all records of "+strings.Join(trimmed, ", "))
 	}
-	return o.ConfirmOnTerminal(cmd, yes || len(what) == 0, strings.Join(what, ", and "))
+	return o.ConfirmOnTerminal(yes || len(what) == 0, strings.Join(what, ", and "))
 }

@@ -99,7 +99,7 @@ It needs admin rights, or ownership of both shares. For Kafka, an owner must be 
 			return s.dry.run(o, plan)
 		}
 		o.NoteUnknown(ctx, "group", order.JobsGroup)
-		made, err := plan.Apply(o, cmd, s.cloud)
+		made, err := plan.Apply(o, s.cloud)
 		if err != nil {
 			return err
 		}

@@ -71,7 +71,7 @@ describe then prints the commands that append the lost records.`,
 		case len(plan.Mirrors) == 0:
 			return o.Print(failedOver{x.dryRun, plan}, "", [][]any{{"nothing to do: failed over or promoted already: " + words.Some(plan.Already)}})
 		case !x.dryRun:
-			return x.run(o, cmd, plan)
+			return x.run(o, plan)
 		case o.JSON:
 			return o.Print(failedOver{true, plan}, "", nil)
 		}
@@ -80,17 +80,17 @@ describe then prints the commands that append the lost records.`,
 	})
 }
 
-func (x *failoverFlags) run(o *cli.Operator, cmd *cobra.Command, plan *mirrors.Failover) error {
+func (x *failoverFlags) run(o *cli.Operator, plan *mirrors.Failover) error {
 	fmt.Fprintln(o.Err, plan)
 	switch { // the leader would refuse the first two as well, but only after the question
 	case plan.Lacks != "":
 		return errors.New("nothing was changed: this needs " + plan.Lacks)
 	case plan.Answers() && !x.force:
 		return fmt.Errorf("nothing was changed: %s has just answered. If it is lost, run this again in a few seconds (--force doesn't wait)", plan.Source)
-	case !x.yes && !cli.CanAsk(cmd):
+	case !x.yes && !o.CanAsk():
 		return errors.New("nothing was changed: a failover loses records, so it needs a yes (in a script, give --yes)")
 	}
-	if err := o.ConfirmOnTerminal(cmd, x.yes, "fail over "+plan.Title()+" for good"); err != nil {
+	if err := o.ConfirmOnTerminal(x.yes, "fail over "+plan.Title()+" for good"); err != nil {
 		return err
 	}
 	if err := plan.Run(o, x.force, x.timeout); err != nil {

@@ -79,7 +79,7 @@ and isthmus mirror describe reports records that still arrive there. If Kafka is
 				return err
 			}
 			fmt.Fprintf(o.Err, denyWrites, topics)
-			if err := o.ConfirmOnTerminal(cmd, *yes, "promote "+strings.Join(names, ", ")+" for good"); err != nil {
+			if err := o.ConfirmOnTerminal(*yes, "promote "+strings.Join(names, ", ")+" for good"); err != nil {
 				return err
 			}
 			if err := promote(o, due, timeout); err != nil {

@@ -32,8 +32,8 @@ type settings struct {
 
 func addSettings(cmd *cobra.Command) *settings {
 	f := cmd.Flags()
-	s := &settings{flags: f, cloud: setup.AddAgentFlags(cmd), dry: addDryRun(cmd)}
-	s.filter = mirrors.AddFilterFlags(cmd, s.dry.brokers)
+	s := &settings{flags: f, cloud: setup.AddAgentFlags(cmd.Flags()), dry: addDryRun(cmd)}
+	s.filter = mirrors.AddFilterFlags(cmd.Flags(), s.dry.brokers)
 	f.StringVar(&s.group, "group", "", "group whose agents with the role mirror copy")
 	f.Var(&s.freshness, "freshness", "how long agents collect records for one object; longer is cheaper")
 	f.Var(&s.retention, "retention", "delete records this long after they were copied, however old they are, unless the source does so earlier; 0: as the source")

@@ -33,7 +33,7 @@ func askFirst(cmd *cobra.Command) {
 		if _, err := cli.Resolve(cmd); err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd.Context(), cmd.InOrStdin(), cmd.ErrOrStderr(), what+cli.ClusterOf(cmd)); err != nil {
+		if err := cli.Confirm(cmd.Context(), cmd.InOrStdin(), cmd.ErrOrStderr(), what+cli.ClusterOf(cmd.Flags())); err != nil {
 			return err
 		}
 		return run(cmd, args)

@@ -53,7 +53,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		if err := cli.RefuseEmpty(cmd, args); err != nil {
 			return cmd.FlagErrorFunc()(cmd, err) // doctor has its own exit code for a wrong command line
 		}
-		return errors.Join(cli.WarnOfRepeats(cmd, args), mirrors.CheckStrayWord(cmd, args), playAccount(cmd))
+		return errors.Join(cli.WarnOfRepeats(cmd, args), mirrors.CheckStrayWord(cmd.Flags(), cmd.ErrOrStderr(), args), playAccount(cmd))
 	}
 	allowWholeHelp(root, args)
 	root.SetArgs(args)

@@ -41,10 +41,10 @@ with a certificate of isthmus control admin-cert. Without arguments, resume list
 	f.BoolVar(&r.people, "people", false, "resume all bindings of people and their tools, such as the catalog")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only show what they would get")
 	f.BoolVarP(&r.yes, "yes", "y", false, "do not ask; needed without a terminal")
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, groups []string) error { return r.run(ctx, cmd, o, groups) })
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, groups []string) error { return r.run(ctx, o, groups) })
 }
 
-func (r *resuming) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator, groups []string) error {
+func (r *resuming) run(ctx context.Context, o *cli.Operator, groups []string) error {
 	rights, err := o.Client.Rights(ctx)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (r *resuming) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	if len(report.Access) == 0 || r.dryRun {
 		return o.Print(report, "", append(accessRows(report.Access, waits), report.waiting()))
 	}
-	if err := r.ask(cmd, o, accessRows(report.Access, waits), suspendedText(groups, people)); err != nil {
+	if err := r.ask(o, accessRows(report.Access, waits), suspendedText(groups, people)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // the answer may have taken long
@@ -111,7 +111,7 @@ func waitingOf(o *cli.Operator, facts client.AccessConfig, named []string) (wait
 }
 
 // ask shows the access, and returns an error unless the operator agrees to it.
-func (r *resuming) ask(cmd *cobra.Command, o *cli.Operator, rows [][]any, who string) error {
+func (r *resuming) ask(o *cli.Operator, rows [][]any, who string) error {
 	shown := &cli.Operator{Out: o.Out}
 	if o.JSON {
 		shown.Out = o.Err
@@ -119,10 +119,10 @@ func (r *resuming) ask(cmd *cobra.Command, o *cli.Operator, rows [][]any, who st
 	if err := shown.Print(nil, "", rows); err != nil {
 		return err
 	}
-	if !r.yes && !cli.CanAsk(cmd) {
+	if !r.yes && !o.CanAsk() {
 		return errors.New("nothing was changed: there is no terminal to ask, so add --yes if this access is right")
 	}
-	return o.ConfirmOnTerminal(cmd, r.yes, "resume "+who)
+	return o.ConfirmOnTerminal(r.yes, "resume "+who)
 }
 
 func (p resumeReport) waiting() []any {

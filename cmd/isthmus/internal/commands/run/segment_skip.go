@@ -55,14 +55,14 @@ terminal, skip shows what it has found and asks first.`,
 		if f.dryRun {
 			return printSkip(o, report)
 		}
-		if report.Records > 0 && !f.yes && cli.CanAsk(cmd) {
+		if report.Records > 0 && !f.yes && o.CanAsk() {
 			if err := (&cli.Operator{Out: o.Err}).Print(nil, skipHeading, report.rows()); err != nil {
 				return err
 			}
 			if report.Intact > 0 {
 				fmt.Fprintln(o.Err, report.intactNote())
 			}
-			if err := cli.Confirm(o.Life, cmd.InOrStdin(), o.Err, fmt.Sprintf("permanently skip %s%s", report.what(), cli.ClusterOf(cmd))); err != nil {
+			if err := cli.Confirm(o.Life, cmd.InOrStdin(), o.Err, fmt.Sprintf("permanently skip %s%s", report.what(), cli.ClusterOf(cmd.Flags()))); err != nil {
 				return err
 			}
 			report.shown = true

@@ -15,9 +15,9 @@ var Completions = cli.Completions{
 	Flags: map[string]cobra.CompletionFunc{
 		"find --after":     cli.Freely,
 		"find --kind":      cli.OneOf("share", "topic"),
-		"invite --access":  grants.CompleteAccess(grants.AskedAccesses),
+		"invite --access":  cli.OneOf(grants.AccessWords(grants.AskedAccesses)...),
 		"reason":           cli.Freely,
-		"request --access": grants.CompleteAccess(grants.AskedAccesses),
+		"request --access": cli.OneOf(grants.AccessWords(grants.AskedAccesses)...),
 		"request --until":  cli.Freely,
 	},
 	Free: []string{"address", "agents", "guest", "id-prefixes", "module", "server"},

@@ -187,7 +187,7 @@ An account that has joined keeps its access, and so does a guest. isthmus revoke
 			return err
 		}
 		// The group goes with its invitation only if it has no grant left. And the code must stop working in any case.
-		removal := removeUnused(ctx, planner.Planner{O: o, Cmd: cmd, Cloud: setup.ForFiles()}, i)
+		removal := removeUnused(ctx, planner.Planner{O: o, Cloud: setup.ForFiles()}, i)
 		if err := errors.Join(removal, o.Client.RemoveInvitation(o.Life, i.Name)); err != nil {
 			return err
 		}

@@ -91,9 +91,9 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 	f.guest.add(flags)
 	f.server.add(flags)
 	cli.AddVerboseFlag(cmd, "each grant, role and step")
-	cloud, copying := setup.AddFlags(cmd), dialogue.AddCopyFlags(cmd)
+	cloud, copying := setup.AddFlags(cmd.Flags()), dialogue.AddCopyFlags(cmd.Flags())
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		d := dialogue.Dialogue{Planner: planner.Planner{O: o, Cmd: cmd, Cloud: cloud}, Copy: copying, MustAnswer: true}
+		d := dialogue.Dialogue{Planner: planner.Planner{O: o, Cloud: cloud}, Copy: copying, MustAnswer: true}
 		w, err := f.wish(ctx, d, args[0])
 		if err != nil {
 			return err
@@ -119,8 +119,8 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 
 // wish returns what the flags ask for.
 func (f *inviteFlags) wish(ctx context.Context, d dialogue.Dialogue, group string) (w planner.Wish, err error) {
-	flags := d.Cmd.Flags()
-	w = planner.Wish{Group: group, Name: f.name, Route: planner.Route(d.Cmd, f.addresses), Invite: f.account != ""}
+	flags := d.O.Flags()
+	w = planner.Wish{Group: group, Name: f.name, Route: planner.Route(d.O, f.addresses), Invite: f.account != ""}
 	if w.Guest, err = f.guest.parse(flags); err != nil {
 		return w, usage.Error{Err: err}
 	}

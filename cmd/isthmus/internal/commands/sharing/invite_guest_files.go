@@ -112,7 +112,7 @@ func (h *hosting) writeAgentsFile(r planner.Result) error {
 		return err
 	}
 	l := login.Config{Addresses: r.Line.Addresses, Pin: r.Line.Pin, Method: r.Bucket.Agents[0].Method, Audience: r.Bucket.AzureAudience}
-	if region := h.Cmd.Flags().Lookup("login-region"); region != nil && l.Method == bindings.MethodSigV4 {
+	if region := h.O.Flags().Lookup("login-region"); region != nil && l.Method == bindings.MethodSigV4 {
 		l.Region = cli.FlagValue(region)
 	}
 	_, port, err := net.SplitHostPort(h.address)

@@ -87,7 +87,7 @@ Exit codes: 0 the account has joined, or the command has printed or created what
   isthmus join - --print terraform < invitation.txt > role.tf
   isthmus join - --print terraform --module ./terraform/modules/agent-group < invitation.txt > agents.tf`,
 	}
-	j.Add(cmd)
+	j.Add(cmd.Flags())
 	f := cmd.Flags()
 	f.StringVar(&j.file, "out", "agent.yaml", "file for the agent's options; other options in it stay")
 	f.StringVar(&j.module, "module", "", "AWS, with --print terraform: source of the module agent-group; prints a call of it, which runs the agents and creates their role")
@@ -150,7 +150,7 @@ func (j *joining) run(ctx context.Context, args []string) (err error) {
 		return usage.Error{Err: errors.New(plan.Note)}
 	}
 	j.sayPlan(plan)
-	form, err := j.Ask(j.cmd, j.o, "Join the cluster at "+printable.Line(strings.Join(j.line.Addresses, ", "))+"?", !plan.Empty())
+	form, err := j.Ask(j.o, "Join the cluster at "+printable.Line(strings.Join(j.line.Addresses, ", "))+"?", !plan.Empty())
 	if err != nil {
 		return err
 	}

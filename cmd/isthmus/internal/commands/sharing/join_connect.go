@@ -33,7 +33,7 @@ func (j *joining) readInvitation(args []string) (invite.Line, error) {
 	}
 	fmt.Fprintln(j.o.Err, "Paste the invitation:")
 	for text := ""; ; {
-		more, ended := j.ReadLine(j.cmd)
+		more, ended := j.ReadLine(j.o)
 		text += more
 		line, err := invite.Parse([]byte(text))
 		if err == nil || ended != nil || len(text) > invite.MaxText || (strings.TrimSpace(more) == "" && strings.Contains(text, "isthmusinvite")) {

@@ -44,13 +44,13 @@ commands or Terraform. If that step fails, the grant stays: run approve again.`,
 	}
 	cmd.Flags().StringVar(&a.until, "until", "", untilUsage+"; default: as asked")
 	cmd.Flags().StringVar(&a.note, "note", "", "note for the group that asked")
-	a.setup, a.instead = setup.AddFlags(cmd), dialogue.AddCopyFlags(cmd)
+	a.setup, a.instead = setup.AddFlags(cmd.Flags()), dialogue.AddCopyFlags(cmd.Flags())
 	cli.AddVerboseFlag(cmd, "each grant, role and step of --mirror")
 	cmd.Flags().Lookup("yes").Usage = "approve and create the bucket's role without asking"
-	return onRequest(cmd, func(ctx context.Context, o *cli.Operator, r client.Request) error { return a.run(ctx, cmd, o, r) })
+	return onRequest(cmd, func(ctx context.Context, o *cli.Operator, r client.Request) error { return a.run(ctx, o, r) })
 }
 
-func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator, r client.Request) error {
+func (a *approval) run(ctx context.Context, o *cli.Operator, r client.Request) error {
 	until, err := grants.ParseAccessEnd("until", a.until)
 	if err != nil {
 		return err
@@ -86,9 +86,9 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	}
 	switch {
 	case waits && r.MayDecide && a.instead.Wanted():
-		r, made, err = a.approveMirror(cmd, o, r, decision)
+		r, made, err = a.approveMirror(o, r, decision)
 	case waits && r.MayDecide:
-		if err := a.confirm(cmd, o, r); err != nil {
+		if err := a.confirm(o, r); err != nil {
 			return err
 		}
 		fallthrough
@@ -98,7 +98,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	if err != nil {
 		return err
 	}
-	a.setup.Yes = a.setup.Yes || (waits && cli.CanAsk(cmd)) // the person has been asked
+	a.setup.Yes = a.setup.Yes || (waits && o.CanAsk()) // the person has been asked
 	if r.Stage == access.StageEnded {
 		return fmt.Errorf("request %d was approved, and its access has expired or was removed: the group asks again with isthmus request create", r.Number)
 	}
@@ -134,15 +134,15 @@ func grantOf(r client.Request) client.AccessGrant {
 }
 
 // confirm says what a request opens, and asks.
-func (a *approval) confirm(cmd *cobra.Command, o *cli.Operator, r client.Request) error {
+func (a *approval) confirm(o *cli.Operator, r client.Request) error {
 	for _, line := range sharingtext.ForOwner(r) {
 		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
-	return o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number))
+	return o.ConfirmOnTerminal(a.setup.Yes, fmt.Sprintf("approve request %d", r.Number))
 }
 
 // approveMirror has the planner create a mirror, and approves the request for that. It returns the request afterwards.
-func (a *approval) approveMirror(cmd *cobra.Command, o *cli.Operator, r client.Request, decision client.Approval) (_ client.Request, made mirrors.Made, err error) {
+func (a *approval) approveMirror(o *cli.Operator, r client.Request, decision client.Approval) (_ client.Request, made mirrors.Made, err error) {
 	if r.Topic == "" || r.Prefix {
 		return r, made, fmt.Errorf("request %d is for %s, and --mirror needs one topic: refuse it, and ask for a request with --topic", r.Number, words.Topics(r.Share, r.Topic, r.Prefix))
 	}
@@ -167,7 +167,7 @@ func (a *approval) approveMirror(cmd *cobra.Command, o *cli.Operator, r client.R
 	for _, line := range lines {
 		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
-	d := dialogue.Dialogue{Planner: planner.Planner{O: o, Cmd: cmd, Cloud: a.setup}, Copy: a.instead, Question: fmt.Sprintf("Approve request %d", r.Number)}
+	d := dialogue.Dialogue{Planner: planner.Planner{O: o, Cloud: a.setup}, Copy: a.instead, Question: fmt.Sprintf("Approve request %d", r.Number)}
 	p, err := d.Run(w)
 	if err != nil {
 		return r, made, err

@@ -163,7 +163,7 @@ func newTableAlter() *cobra.Command {
 		if err := flags.apply(&t.Settings); err != nil {
 			return err
 		}
-		if err := topics.Confirm(ctx, o, cmd, *yes, "alter table "+t.Topic, topics.LossOfTable(t.Topic, before, t.Settings.Retention)); err != nil {
+		if err := topics.Confirm(ctx, o, *yes, "alter table "+t.Topic, topics.LossOfTable(t.Topic, before, t.Settings.Retention)); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between

@@ -77,7 +77,7 @@ its grants let it create.`,
 		}
 		if mode == acl.On && lacksLogins(ctx, o, name) {
 			o.Note("no listener of group %s has logins, so %s (isthmus agent --kafka-logins adds them)", name, withoutLogins(&rules.Policy))
-			if err := o.ConfirmOnTerminal(cmd, *yes || force, "turn the authorizer on anyway"); err != nil {
+			if err := o.ConfirmOnTerminal(*yes || force, "turn the authorizer on anyway"); err != nil {
 				return err
 			}
 		}

@@ -30,7 +30,7 @@ type Dialogue struct {
 
 // Asks reports whether a person will be asked.
 func (d Dialogue) Asks() bool {
-	return cli.CanAsk(d.Cmd) && !d.Cloud.Yes && d.Cloud.Print == ""
+	return d.O.CanAsk() && !d.Cloud.Yes && d.Cloud.Print == ""
 }
 
 // Run plans a wish, asks, and applies the plan. It returns the plan also with the error of a step.
@@ -67,7 +67,7 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	}
 	// People take --print for a dry run, and paste it with the console's commands.
 	printsAndActs := p.IsFinal() && d.Cloud.Print != "" && !d.Cloud.Yes && cli.ConsoleClient(d.O.Life) == nil
-	if printsAndActs && !cli.CanAsk(d.Cmd) {
+	if printsAndActs && !d.O.CanAsk() {
 		return nil, errors.New("nothing was changed: --print only prints the roles, and the other steps can't be undone. Leave it out to see them, or add --yes")
 	}
 	if cli.ConsoleClient(d.O.Life) != nil {
@@ -81,12 +81,12 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	asks, tried := d.Asks(), slices.Collect(maps.Values(samples))
 	if asks || d.MustAnswer || p.NeedsYes {
 		doubtful := slices.ContainsFunc(tried, func(s planner.Sample) bool { return len(s.Doubts) > 0 })
-		if _, err := d.Cloud.Ask(d.Cmd, d.O, d.question(p, doubtful), p.CreatesRoles()); err != nil {
+		if _, err := d.Cloud.Ask(d.O, d.question(p, doubtful), p.CreatesRoles()); err != nil {
 			return nil, err
 		}
 	}
 	if printsAndActs {
-		if err := d.O.ConfirmOnTerminal(d.Cmd, false, "Only the roles are printed. Change "+p.After.Group+"'s access"); err != nil {
+		if err := d.O.ConfirmOnTerminal(false, "Only the roles are printed. Change "+p.After.Group+"'s access"); err != nil {
 			return nil, err
 		}
 	}
@@ -128,8 +128,8 @@ func (d Dialogue) question(p *planner.Plan, doubtful bool) string {
 	if question = cmp.Or(d.Question, question); doubtful {
 		question += " anyway"
 	}
-	if control := d.Cmd.Flags().Lookup("control"); control != nil && control.Annotations[cli.FromContext] != nil { // nothing else shows which cluster that is
-		question += cli.ClusterOf(d.Cmd)
+	if control := d.O.Flags().Lookup("control"); control != nil && control.Annotations[cli.FromContext] != nil { // nothing else shows which cluster that is
+		question += cli.ClusterOf(d.O.Flags())
 	}
 	return question + "?"
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
@@ -34,9 +33,9 @@ type CopyFlags struct {
 }
 
 // AddCopyFlags adds --mirror and its options, which include a filter.
-func AddCopyFlags(cmd *cobra.Command) *CopyFlags {
-	c := &CopyFlags{flags: cmd.Flags(), brokers: mirrors.AddBrokerFlags(cmd, "a filter, to try it on the newest records")}
-	c.filter = mirrors.AddFilterFlags(cmd, c.brokers)
+func AddCopyFlags(flags *pflag.FlagSet) *CopyFlags {
+	c := &CopyFlags{flags: flags, brokers: mirrors.AddBrokerFlags(flags, "a filter, to try it on the newest records")}
+	c.filter = mirrors.AddFilterFlags(flags, c.brokers)
 	c.flags.BoolVar(&c.on, "mirror", false, "open only the topic, not its share: copy it to the mirror TOPIC-for-GROUP, and give access to that; a filter implies it")
 	c.flags.StringVar(&c.share, "mirror-share", "", "share of that mirror, which is then named TOPIC-SHARE (default for-GROUP)")
 	c.flags.StringVar(&c.group, "mirror-group", "", "group whose agents copy it (default: the only one with the role mirror)")

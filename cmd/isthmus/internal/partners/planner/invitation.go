@@ -161,11 +161,11 @@ func (p *Plan) invite() error {
 		}
 	}
 	cloud := p.Cloud.AsStep()
-	plan, err := cloud.PlanBucketRole(p.O, p.Cmd, draft.Bucket)
+	plan, err := cloud.PlanBucketRole(p.O, draft.Bucket)
 	if err != nil {
 		return err
 	}
-	form, err := cloud.Decide(p.Cmd, p.O, plan, "Invite it now?")
+	form, err := cloud.Decide(p.O, plan, "Invite it now?")
 	if err != nil {
 		return err
 	}

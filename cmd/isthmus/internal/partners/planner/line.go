@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -19,12 +17,12 @@ import (
 )
 
 // Route returns a Wish's function that says how the other account finds and recognises the control plane. addresses may be empty.
-func Route(cmd *cobra.Command, addresses []string) func(*invite.Draft) (invite.Line, error) {
-	return func(draft *invite.Draft) (invite.Line, error) { return routeOf(cmd, addresses, draft) }
+func Route(o *cli.Operator, addresses []string) func(*invite.Draft) (invite.Line, error) {
+	return func(draft *invite.Draft) (invite.Line, error) { return routeOf(o, addresses, draft) }
 }
 
-func routeOf(cmd *cobra.Command, addresses []string, draft *invite.Draft) (own invite.Line, err error) {
-	if flags := cmd.Flags(); cli.ConsoleClient(cmd.Context()) == nil {
+func routeOf(o *cli.Operator, addresses []string, draft *invite.Draft) (own invite.Line, err error) {
+	if flags := o.Flags(); cli.ConsoleClient(o.Life) == nil {
 		if own.Addresses, err = flags.GetStringSlice("control"); err != nil {
 			return own, err
 		}

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
@@ -28,7 +26,6 @@ import (
 // Planner makes plans for one command.
 type Planner struct {
 	O     *cli.Operator
-	Cmd   *cobra.Command
 	Cloud *setup.Flags
 }
 

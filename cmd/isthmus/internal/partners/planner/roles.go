@@ -189,7 +189,7 @@ func (p *Plan) previewRole(ctx context.Context, cloud *setup.Flags, group string
 	if u.access == grants.Table && len(f.Tables) == 0 { // its grants have ended, and are about to be renewed
 		f.Tables = []iam.TableScope{{}}
 	}
-	plan, err := cloud.PlanBucketRole(p.O, p.Cmd, f)
+	plan, err := cloud.PlanBucketRole(p.O, f)
 	if err == nil && !plan.Empty() {
 		p.countRole(group, u)
 		p.where, p.NeedsYes = cmp.Or(p.where, plan.Where), p.NeedsYes || !cloud.Yes
