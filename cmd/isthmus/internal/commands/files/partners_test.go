@@ -89,7 +89,7 @@ func TestAPartnerIsInvitedByAFile(t *testing.T) {
 	c.settles(file, "isthmus join ", "Invited acme")
 	c.says("export --partners=false", "name: orders-for-acme", "name: refunds-for-acme")
 
-	// Nobody has joined, so no flag is needed, and the line that ends with its grant is replaced.
+	// Nobody has joined, so no flag is needed. The code works as long as the group has a grant.
 	c.settles(c.with(acme("2d", strings.Replace(filtered, "id, total", "id", 1), copied)), "until: 20", "!DELETES RECORDS", "!isthmus join")
 	c.says("apply"+c.with(acme("2d", copied)), "partner topic acme/orders: --prune deletes it")
 	var plan struct {
@@ -99,8 +99,8 @@ func TestAPartnerIsInvitedByAFile(t *testing.T) {
 		}
 	}
 	c.must(json.Unmarshal([]byte(c.says("apply --prune -o json"+c.with(acme("2d", copied)))), &plan))
-	c.settles("--prune"+c.with(acme("2d", copied)), "nothing to change")
-	if len(plan.Partners) != 1 || plan.Partners[0].Line == "" || len(plan.Partners[0].Steps) == 0 {
+	c.settles("--prune"+c.with(acme("2d", copied)), "nothing to change", "!no longer works")
+	if len(plan.Partners) != 1 || plan.Partners[0].Line != "" || len(plan.Partners[0].Steps) == 0 {
 		t.Errorf("the partners in JSON are %+v", plan.Partners)
 	}
 	c.says("export --partners=false", "!orders-for-acme")
