@@ -206,7 +206,9 @@ func (k *Keeper) put(c *cluster, t task) error {
 		return errors.Join(err, k.Orphan(t.Share, role))
 	}
 	if result.Created {
-		k.announce(flags, t.Use, role, have == "")
+		// Each new share brings the roles of the grants for all shares, which the command isn't about.
+		whole, _ := c.Longest(client.AccessGrant{Group: t.Group, Share: t.Share, Access: t.Access})
+		k.announce(flags, t.Use, role, have == "" && whole.CopyOf == "")
 	}
 	return err
 }
