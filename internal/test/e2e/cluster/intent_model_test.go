@@ -242,7 +242,7 @@ type readPath struct {
 // records for an hour, and stays open after an end.
 func (m intent) expected() (must, may map[readPath][]string) {
 	must, may = map[readPath][]string{}, map[readPath][]string{}
-	if m.revoked || !m.joined {
+	if m.revoked {
 		return must, may
 	}
 	for _, topic := range intentSources {
@@ -259,6 +259,10 @@ func (m intent) expected() (must, may map[readPath][]string) {
 				must[readPath{topic, t.copied, byTable}] = t.marks
 			}
 		}
+	}
+	if !m.joined { // the role for tables trusts the invited account at once
+		maps.DeleteFunc(must, func(way readPath, _ []string) bool { return way.by != byTable })
+		return nil, must
 	}
 	if !m.reachesBucket() {
 		maps.DeleteFunc(must, func(way readPath, _ []string) bool { return way.by != byAgents })
