@@ -176,7 +176,11 @@ func (e partnersExport) whyPlainMirror(x *partnerTopic, parts map[id]bool) strin
 		return "it can get more of " + x.name + " than the filter says"
 	}
 	for _, i := range e.inShare[id{shareKind, m.Share}] {
-		if r, isRole := e.plain[i].(*role); !parts[i] || (isRole && r.Role.Role == grants.Fetch && r.Group != x.group) {
+		r, isRole := e.plain[i].(*role)
+		if isRole && e.comesWithShare(r) {
+			continue
+		}
+		if !parts[i] || (isRole && r.Role.Role == grants.Fetch && r.Group != x.group) {
 			return fmt.Sprintf("the share %s also has the %s", m.Share, i)
 		}
 	}
@@ -189,6 +193,12 @@ func (e partnersExport) whyPlainMirror(x *partnerTopic, parts map[id]bool) strin
 		return "the share " + m.Share + " has another bucket or key than " + m.SourceShare
 	}
 	return ""
+}
+
+// comesWithShare reports whether a role is that of a grant for all shares, so that apply derives it for a new share.
+func (e partnersExport) comesWithShare(r *role) bool {
+	g, _ := e.view.Reach.Longest(client.AccessGrant{Group: r.Group, Share: r.share, Access: r.Role.Role})
+	return g.CopyOf != "" && e.isDerived(r)
 }
 
 func (e partnersExport) entryOf(t partners.Terms, topics []*partnerTopic) clusterfile.Partner {
