@@ -25,7 +25,7 @@ func TestAnExportRebuildsPartners(t *testing.T) {
 		"analytics": "--topic orders --topic scores:write --until 2099-04-30",
 		"ads":       "--topic refunds --mirror",
 		"acme":      "--topic orders --where tenant=acme --keep id,tenant",
-		"lab":       "--prefix ref --until never",
+		"lab":       "--share default --prefix ref --until never",
 	} {
 		code := invitationText.FindString(shop.runs("invite create " + partner + " --account " + partner + " --yes " + terms))
 		first.playing(partner).runs("join --yes " + code)
