@@ -32,6 +32,7 @@ func TestACommitNamesTheSecretOfItsObject(t *testing.T) {
 				c.expect(0)
 			}
 			time.Sleep(time.Minute)
+			synctest.Wait()
 
 			var secrets []segment.Secret
 			for _, commit := range r.seq.commits {
@@ -78,6 +79,7 @@ func TestTheSecretIsNoArgumentDuringAnUpload(t *testing.T) {
 		c.produce(sized(0, 100))
 		c.expect(0)
 		time.Sleep(time.Minute)
+		synctest.Wait()
 		secret := r.seq.commits[0].Secret
 		if secret.IsZero() || !bytes.Contains(stack, []byte("PutNew")) {
 			t.Fatal("no encrypted segment was uploaded")
