@@ -95,7 +95,7 @@ func TestNoObjectHasRecordsInTheClear(t *testing.T) {
 		}
 	}
 	report := decode[skipReport](t, l.operate("segment", "skip", "default", "--read-all", "-o", "json"))
-	if report.Records != 0 || !strings.Contains(l.operate("audit"), "get the keys of the records in share default") {
+	if report.Records != 0 || !strings.Contains(l.operate("audit"), "got the keys of the records in the share default") {
 		t.Errorf("skip of intact, merged records: %+v\n%s", report, l.operate("audit"))
 	}
 }
@@ -129,7 +129,7 @@ func TestShareEncryptAndDump(t *testing.T) {
 	if !whole.Encrypted || whole.Extents == nil || (*whole.Extents)[0].Records == 0 {
 		t.Errorf("dump with the control plane: %+v", whole)
 	}
-	if audit := l.operate("audit"); !strings.Contains(audit, "get the secret of object isthmus/data/default/prod/") {
+	if audit := l.operate("audit"); !strings.Contains(audit, "got the secret of the object isthmus/data/default/prod/") {
 		t.Errorf("the audit:\n%s", audit)
 	}
 	for address, why := range map[string]string{faultnet.Closed(t): "refused", startControl(t).controlAddr(): "has no such object"} {

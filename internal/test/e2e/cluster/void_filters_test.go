@@ -42,9 +42,8 @@ func TestAFilterIsNotUndoneByADetour(t *testing.T) {
 	shop.runs("mirror delete second")
 
 	shop.runs("grant alter acme-fetch-for-acme --until 1s")
-	eventually.Succeeds(t, "the grant ends", func() error {
-		return acme.check(docpage.Command{Text: "isthmus grant list", Comment: "prints: expired"})
+	eventually.Succeeds(t, "the grant ends at the control plane", func() error {
+		return shop.check(docpage.Command{Text: "isthmus why orders --group acme", Comment: "refused: Its grant for the filtered copy orders-for-acme"})
 	})
-	shop.types("", "why orders --group acme", 1, "Its grant for the filtered copy orders-for-acme")
 	shop.onTerminal("no\n", "isthmus invite create acme --account acme --topic orders", 1, void, "nothing was changed")
 }
