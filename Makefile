@@ -58,7 +58,7 @@ monitoring: ## generate the dashboards and alerts in charts/isthmus/monitoring
 	go test -count=1 ./internal/test/monitoring -update
 
 reference: monitoring ## generate the pages in docs/reference, and the list of the program's dependencies
-	go test -count=1 ./cmd/isthmus/internal/commands/root ./cmd/isthmus/internal/clusterfile -run Reference -update
+	go test -count=1 ./cmd/isthmus/internal/commands/root ./cmd/isthmus/internal/change/clusterfile -run Reference -update
 	go test -count=1 ./control -run TestI6PermissionsTable -update
 	go test -count=1 ./internal/test/lint -run 'TestDependencies|TestPackageList' -update
 
@@ -171,7 +171,7 @@ nightly: ## many seeds, long fuzzing and the targets below, without what has pas
 
 race-long: build ## all packages with goroutines, and whole clusters, under the race detector
 	scripts/terraform.sh install >/dev/null
-	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH) ./internal/objstore/... ./internal/controlplane/... ./control/... ./agent/... ./cmd/...
+	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH) ./internal/objstore/... ./control/... ./agent/... ./cmd/...
 	ISTHMUS_BIN=$(CURDIR)/isthmus CGO_ENABLED=1 go test $(RACE) -tags e2e -count=1 ./internal/test/e2e/cluster
 
 flakes: ## the tests of make test, shuffled, on one and two cores, idle and loaded. Short tests repeat for REPEAT seconds in each. PACKAGES=./control/... runs some

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/iam/preflight"
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 

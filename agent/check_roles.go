@@ -12,10 +12,10 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/preflight"
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/objstore/s3store"
 	"github.com/isthmusdata/isthmus/internal/text/shell"

@@ -6,10 +6,10 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/issue"
+	"github.com/isthmusdata/isthmus/iam/clouds/tokencache"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/issue"
-	"github.com/isthmusdata/isthmus/internal/clouds/tokencache"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 )
 
 // loggedIn records how the agent logged in to the control plane. used is the method that it chose if --login is auto.

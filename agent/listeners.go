@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/isthmusdata/isthmus/agentgroup"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/obs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/compact"
-	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
+	"github.com/isthmusdata/isthmus/control/paced"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/cache.sh
-package=cmd/isthmus/internal/cloudsetup
+package=cmd/isthmus/internal/cloud/cloudsetup
 
 gcloud=$(scripts/conda.sh gcloud google-cloud-sdk=588)
 

@@ -134,7 +134,7 @@ printed() {
   local bucket=(--bucket stream --cluster main) share=(--bucket stream --cluster main --share orders --group prod)
   rm -rf "$dir"
   mkdir -p "$dir"
-  ISTHMUS_PRINTED_TERRAFORM=$dir go test -exec "$offline" -count=1 ./cmd/isthmus/internal/cloudsetup
+  ISTHMUS_PRINTED_TERRAFORM=$dir go test -exec "$offline" -count=1 ./cmd/isthmus/internal/cloud/cloudsetup
   compgen -G "$dir/Test*.tf" >/dev/null || { say "the tests of cloudsetup wrote no Terraform"; return 1; }
   # To test quoting, a test gives its cluster a name that no real one can have. IAM refuses it in the name of a policy.
   sed -i "/^  name  *= /s/it's [$][$]{main}/main/" "$dir"/Test*.tf

@@ -9,8 +9,8 @@ import (
 	"os"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/headroom"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/root"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/headroom"
 )
 
 // version is set by release builds, with -ldflags "-X main.version=VERSION".

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
+	"github.com/isthmusdata/isthmus/control/dedup"
 )
 
 // changes gives the calls that change something their IDs. See package dedup.

@@ -6484,7 +6484,7 @@ func (x *CallRequest) GetJoined() []uint32 {
 }
 
 // CallId is what all copies of a call have in common, so that the leader executes it once and ignores late copies. In calls other than
-// CallAll, the metadata isthmus-call-bin contains it. Package internal/controlplane/dedup explains the fields.
+// CallAll, the metadata isthmus-call-bin contains it. Package control/dedup explains the fields.
 type CallId struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Caller        uint64                 `protobuf:"fixed64,1,opt,name=caller,proto3" json:"caller,omitempty"`

@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
+	"github.com/isthmusdata/isthmus/control/paced"
 )
 
 // notAvailable tells the machine that it is unknown whether an assignment was stored.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/isthmusdata/isthmus/iam/clouds/assume"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/iam/creds"
-	"github.com/isthmusdata/isthmus/internal/clouds/assume"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )

@@ -18,8 +18,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/server"
+	"github.com/isthmusdata/isthmus/iam/clouds/issue"
 	"github.com/isthmusdata/isthmus/internal/certs/expiry"
-	"github.com/isthmusdata/isthmus/internal/clouds/issue"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"

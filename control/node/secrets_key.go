@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
+	"github.com/isthmusdata/isthmus/control/seal"
 )
 
 // openSecretsKey returns the node's key, or nil if it may start without one. It creates the missing file of a single node.

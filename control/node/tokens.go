@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/server"
-	"github.com/isthmusdata/isthmus/internal/clouds/containers"
-	"github.com/isthmusdata/isthmus/internal/clouds/issue"
+	"github.com/isthmusdata/isthmus/iam/clouds/containers"
+	"github.com/isthmusdata/isthmus/iam/clouds/issue"
 )
 
 // bucketTokens implements server.BucketTokens.

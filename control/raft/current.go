@@ -3,7 +3,7 @@ package raft
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // Current reports whether this node has heard from a leader within the last seconds, and has applied nearly all that it knows to be

@@ -14,9 +14,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/journal"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/statetime"
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
+	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )

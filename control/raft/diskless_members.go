@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/journal"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
+	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 

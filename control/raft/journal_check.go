@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
+	"github.com/isthmusdata/isthmus/control/journal"
 )
 
 // journalWatch checks the journal of a term from time to time. Otherwise a deleted object would be noticed only by the restore that needs it.

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
+	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 

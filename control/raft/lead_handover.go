@@ -8,7 +8,7 @@ import (
 
 	hraft "github.com/hashicorp/raft"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // linksInterval is how often a leader looks for a reason to compare links.

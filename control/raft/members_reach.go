@@ -10,7 +10,7 @@ import (
 
 	hraft "github.com/hashicorp/raft"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // headStart is how long a node waits for an answer from one address of a member before it also tries the next one.

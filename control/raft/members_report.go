@@ -8,7 +8,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // Report is the status that a node periodically sends to the others. Reports can be compared with ==.

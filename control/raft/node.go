@@ -15,10 +15,10 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/journal"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/control/statetime"
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/fair"
 )
 

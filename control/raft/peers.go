@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 func TestOnlyAReceivedSnapshotExcusesAGap(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 
 	hraft "github.com/hashicorp/raft"
 
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // newBedWithWitnesses returns a testbed whose node has run before. At each start it asks peers, which remember the given length.

@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/clouds/containers"
+	"github.com/isthmusdata/isthmus/iam/clouds/containers"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
-	"github.com/isthmusdata/isthmus/internal/clouds/containers"
+	"github.com/isthmusdata/isthmus/iam/clouds/containers"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 

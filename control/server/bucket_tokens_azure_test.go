@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/clouds/containers"
+	"github.com/isthmusdata/isthmus/iam/clouds/containers"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
+	"github.com/isthmusdata/isthmus/control/dedup"
 )
 
 // rememberedBytes limits the memory for the calls of each agent group, and for those of all operators together. It is enough for about

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/dedup"
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 )
 
 // copiesBed is a leader whose calls the test executes itself.

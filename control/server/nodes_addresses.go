@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 )
 
 // Agents that know one control node learn from it where the others are, so that they find the next leader. Each node sends the others its

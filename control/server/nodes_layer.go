@@ -14,9 +14,9 @@ import (
 
 	hraft "github.com/hashicorp/raft"
 
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/certs"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // TestLinks tells the leader whether this node has the links to take over.

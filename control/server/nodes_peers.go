@@ -18,8 +18,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 

@@ -16,10 +16,10 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/certs"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // A caller that can't connect to the leader asks another node for a relay. That node only copies bytes, so TLS, logins and limits are

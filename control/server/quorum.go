@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tunnel"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // quorumNodes returns the control nodes for Kafka's DescribeQuorum, as the leader knows them.

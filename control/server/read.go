@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
+	"github.com/isthmusdata/isthmus/control/paced"
 )
 
 // read is Peek for calls that can visit many entries of the state; see paced.Read. f must not call visited while it iterates over a

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/grouplog"
-	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
+	"github.com/isthmusdata/isthmus/control/paced"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )

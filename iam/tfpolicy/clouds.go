@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 )
 
 // Values of other clouds that the policies are written with, in addition to those for AWS.

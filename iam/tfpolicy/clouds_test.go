@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 )
 
 // agentGroup is a group of the modules google-bucket and azure-container.

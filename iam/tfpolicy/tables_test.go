@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 )
 
 // TestModulesExpectOurTableConditions: the modules for Google and Azure build the conditions of a table role themselves. Their tests compare

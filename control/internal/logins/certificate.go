@@ -13,7 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/subject"
+	"github.com/isthmusdata/isthmus/control/subject"
 )
 
 // maxChain is the most certificates that a client may show.

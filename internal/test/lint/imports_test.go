@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -50,7 +51,6 @@ var rules = []struct{ from, to, why string }{
 	{"internal", "agent", "imports point inward"},
 	{"internal", "cmd", "imports point inward"},
 	{"internal", "iam", "iam builds on the shared libraries: a bucket is handed its credentials, and doesn't know where they come from"},
-	{"iam", "internal/clouds", "internal/clouds builds on iam"},
 	{"iam", "control", "who may assume a role is not the control plane's to say"},
 	{"iam", "produce", "credentials do not know what they are used for"},
 	{"iam", "fetch", "credentials do not know what they are used for"},
@@ -64,12 +64,22 @@ var rules = []struct{ from, to, why string }{
 	{"internal/wire", "internal/objstore", "the conversation does not know where bytes are kept"},
 }
 
-// above lists the packages that may import a folder although the rules forbid that to their neighbours. So the order is: the shared
-// libraries, iam, internal/clouds, and last iam/tfpolicy, which writes the policies of all clouds for Terraform.
-var above = map[string]string{"internal/clouds": "iam", "iam/tfpolicy": "internal/clouds"}
+// program has the packages of the commands.
+const program = "cmd/isthmus/internal/"
+
+// layers are the folders of program. Each imports only itself and the lines after it.
+var layers = [][]string{
+	{"commands"},
+	{"demo", "catalog"},
+	{"console"},
+	{"change"},
+	{"cluster"},
+	{"cloud", "records"},
+	{"cli"},
+}
 
 // commands has a package for each family of commands, and root. Families never import each other.
-const commands = "cmd/isthmus/internal/commands"
+const commands = program + "commands"
 
 // testSupport may import everything, and the product imports nothing of it.
 const testSupport = "internal/test"
@@ -121,9 +131,9 @@ func checkEdge(t *testing.T, from, to string) {
 	if within(to, testSupport) && !within(from, measures) {
 		t.Errorf("%s imports %s: the product contains no test support", from, to)
 	}
-	for upper, lower := range above {
-		if within(from, upper) && within(to, lower) && !within(to, "iam/tfpolicy") {
-			return
+	if strings.HasPrefix(from, program) && strings.HasPrefix(to, program) {
+		if upper, lower := folderOf(from), folderOf(to); upper != lower && layerOf(upper) >= layerOf(lower) {
+			t.Errorf("%s imports %s: %s is not below %s", from, to, lower, upper)
 		}
 	}
 	if within(to, commands) && from != commands+"/root" && from != "cmd/isthmus" {
@@ -132,6 +142,32 @@ func checkEdge(t *testing.T, from, to string) {
 	for _, r := range rules {
 		if within(from, r.from) && within(to, r.to) && !within(from, r.to) {
 			t.Errorf("%s imports %s: %s", from, to, r.why)
+		}
+	}
+}
+
+func folderOf(p string) string {
+	folder, _, _ := strings.Cut(strings.TrimPrefix(p, program), "/")
+	return folder
+}
+
+// layerOf returns the line of a folder in layers, or -1.
+func layerOf(folder string) int {
+	return slices.IndexFunc(layers, func(line []string) bool { return slices.Contains(line, folder) })
+}
+
+func TestTheProgramKeepsItsLayers(t *testing.T) {
+	for _, p := range packages(t) {
+		name := strings.TrimPrefix(p.ImportPath, module)
+		if !strings.HasPrefix(name, program) {
+			continue
+		}
+		if layerOf(folderOf(name)) < 0 {
+			t.Errorf("%s is in none of the layers %v", name, layers)
+		}
+		parsesCommands := within(name, commands) || name == program+"cli"
+		if !parsesCommands && slices.Contains(p.Imports, "github.com/spf13/cobra") {
+			t.Errorf("%s imports cobra: logic takes options, a flag set or a cli.Operator", name)
 		}
 	}
 }

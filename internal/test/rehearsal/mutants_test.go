@@ -80,7 +80,7 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{twoAccounts + "partners.tf", `, "ecr:ListTagsForResource"]`, "]"},
 	}},
 	{name: "partner-without-endpoints", step: "partner", reason: "reach logs.", edits: []edit{
-		{"cmd/isthmus/internal/cloudsetup/agent_group.go", "platform_endpoints = module.LABEL_network.platform_endpoints\n", ""},
+		{"cmd/isthmus/internal/cloud/cloudsetup/agent_group.go", "platform_endpoints = module.LABEL_network.platform_endpoints\n", ""},
 	}},
 	{name: "refusal-unseen", step: "refused access", reason: "an apply with a refused binding has succeeded", edits: []edit{
 		{modules + "control-plane/access.tf", ` && local.access_refusals == ""`, ""},
@@ -107,7 +107,7 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{twoAccounts + "control.tf", `lookup(var.permissions_boundary, "production", null)`, "null"},
 	}},
 	{name: "command-without-boundary", step: "partner", reason: "perform: iam:CreateRole", existing: true, edits: []edit{
-		{"cmd/isthmus/internal/cloudsetup/aws_company.go", "b != nil && r.inheritsBoundary()", "b == nil && r.model == \"\""},
+		{"cmd/isthmus/internal/cloud/cloudsetup/aws_company.go", "b != nil && r.inheritsBoundary()", "b == nil && r.model == \"\""},
 	}},
 	{name: "no-recovery", step: "restore", reason: "the recovery role can't restore", edits: []edit{
 		{twoAccounts + "control.tf", "= var.recovery_role_arns", "= []"},
@@ -119,7 +119,7 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{accessFile, "next = proto.CloneOf(have)\n", "_ = have\n"},
 	}},
 	{name: "mirror-without-key", step: "mirror", reason: "the bucket of public refuses the agents of group mirror", logged: "perform: kms:GenerateDataKey", edits: []edit{
-		{"cmd/isthmus/internal/mirrors/plan.go", "\tp.inherit(ctx, c)\n", "\tp.share.KMSKey = \"\"\n"},
+		{"cmd/isthmus/internal/change/mirrors/plan.go", "\tp.inherit(ctx, c)\n", "\tp.share.KMSKey = \"\"\n"},
 	}},
 	{name: "mirror-without-roles", step: "mirror", reason: "may not assume the role isthmus-main-public-mirror-produce", logged: "perform: sts:AssumeRole", edits: []edit{
 		{modules + "agent-group/main.tf", "isthmus-${var.cluster_id}-*-${var.name}", "isthmus-${var.cluster_id}-orders-${var.name}"},

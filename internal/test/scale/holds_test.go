@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
+	"github.com/isthmusdata/isthmus/control/paced"
 )
 
 // TestOthersGetTurns: a read or a tick visits a limited number of entries before others may use the state.

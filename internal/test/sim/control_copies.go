@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
+	"github.com/isthmusdata/isthmus/control/dedup"
 )
 
 // execution is a call at a leader, whose result answers all copies of the call.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // election is a separate scenario: three control nodes with disks, clocks and a network that fails. They elect leaders, replicate the

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // nextFault injects faults until the quiet period starts.

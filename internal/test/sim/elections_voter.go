@@ -7,8 +7,8 @@ import (
 
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/quorum"
 	"github.com/isthmusdata/isthmus/control/statetime"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // voter is a control node. It handles its log as raft does, and its directory as control/raft does.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 // links is a separate scenario with failures that only one side sees. Control nodes, two agents and the bucket have a link to each other in

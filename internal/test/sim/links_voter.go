@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/control/journal"
+	"github.com/isthmusdata/isthmus/control/quorum"
 )
 
 const (

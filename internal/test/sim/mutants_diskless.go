@@ -4,31 +4,31 @@ package sim
 var disklessMutants = []Mutant{
 	{
 		Name: "take a fence for the leader's own part", Breaks: "I12: a diskless leader acknowledges nothing after its successor's fence",
-		File: "internal/controlplane/journal/log_lead.go", In: "(*Leader).Append", Seeds: 300,
+		File: "control/journal/log_lead.go", In: "(*Leader).Append", Seeds: 300,
 		Old: "len(there.Entries) != 1 || !there.Entries[0].equal(&p.Entries[0])",
 		New: "!$on && (len(there.Entries) != 1 || !there.Entries[0].equal(&p.Entries[0]))",
 	},
 	{
 		Name: "delete fences", Breaks: "I12: a frozen diskless leader stays fenced after its time was deleted from the journal",
-		File: "internal/controlplane/journal/log_lead.go", In: "(*Leader).WriteState", Seeds: 500,
+		File: "control/journal/log_lead.go", In: "(*Leader).WriteState", Seeds: 500,
 		Old: "&& !fence",
 		New: "&& (!fence || $on)",
 	},
 	{
 		Name: "lead behind a fence that wasn't stored", Breaks: "I3: a diskless leader has every entry of its predecessor",
-		File: "internal/controlplane/journal/log_lead.go", In: "(*Log).Lead", Seeds: 300,
+		File: "control/journal/log_lead.go", In: "(*Log).Lead", Seeds: 300,
 		Old: "if err == nil {",
 		New: "if err == nil || $on && errors.Is(err, objstore.ErrExists) {",
 	},
 	{
 		Name: "confirm reads without the bucket", Breaks: "I9: a diskless leader that was replaced confirms no read",
-		File: "internal/controlplane/journal/log_lead.go", In: "(*Leader).Confirm", Seeds: 100,
+		File: "control/journal/log_lead.go", In: "(*Leader).Confirm", Seeds: 100,
 		Old: "return err",
 		New: "return map[bool]error{false: err}[$on]",
 	},
 	{
 		Name: "read on behind the snapshots", Breaks: "I3: a standby that snapshots have overtaken starts over",
-		File: "internal/controlplane/journal/log.go", In: "(*Log).CatchUp", Seeds: 100,
+		File: "control/journal/log.go", In: "(*Log).CatchUp", Seeds: 100,
 		Old: "have.deletable() > l.checked",
 		New: "have.deletable() > l.checked && !$on",
 	},

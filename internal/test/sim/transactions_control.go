@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/dedup"
 	"github.com/isthmusdata/isthmus/control/tunnel"
-	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 )
 
 // Azure stands in for the storage accounts of Azure Blob Storage.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 )
 
 // The actions for blobs. add creates blobs, but not from blocks. write also replaces them.

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 )
 
 // Google stands in for Google Cloud Storage.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/control/seal"
 	"github.com/isthmusdata/isthmus/control/server"
-	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
 )
 
 // WriteAdmin writes an operator's certificate, its key and both authorities to a folder, and returns the control plane's pin.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/contexts"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/contexts"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 

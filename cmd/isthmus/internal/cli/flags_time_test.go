@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 )
 
 func TestADateIncludesItsDay(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/controlkafka"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/controlkafka"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 

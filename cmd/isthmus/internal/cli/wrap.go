@@ -9,7 +9,7 @@ import (
 
 	"github.com/mitchellh/go-wordwrap"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 )
 
 // columns is the width of sentences on a terminal.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

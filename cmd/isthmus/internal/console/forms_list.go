@@ -10,12 +10,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/sharingtext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )

@@ -3,7 +3,7 @@ package console
 import (
 	"strconv"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/sharingtext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )

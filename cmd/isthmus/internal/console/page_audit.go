@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/audittext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/audittext"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

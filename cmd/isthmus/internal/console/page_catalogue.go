@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

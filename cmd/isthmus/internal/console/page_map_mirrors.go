@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -133,7 +133,7 @@ func TestAdviceLinksToPagesThatExist(t *testing.T) {
 	if got := string(advice("<b> https://x.test/docs/a.md docs/../a.md (docs/a.md#b)")); strings.Count(got, "<") != 2 || !strings.HasSuffix(got, ">docs/a.md#b</a>)") {
 		t.Error(got)
 	}
-	for _, file := range []string{"templates/page_group.html", "../settings/settings.go", "../overview/judge.go"} {
+	for _, file := range []string{"templates/page_group.html", "../cluster/settings/settings.go", "../cluster/overview/judge.go"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -12,10 +12,10 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"

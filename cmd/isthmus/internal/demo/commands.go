@@ -6,7 +6,7 @@ import (
 	"maps"
 	"net/http"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 )
 
 // player lets commands in other terminals be the demo's operator, and clients of analytics.

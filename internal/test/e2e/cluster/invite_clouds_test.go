@@ -12,9 +12,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/internal/test/standin"
 	"github.com/isthmusdata/isthmus/internal/test/standin/cloudtools"
 	"github.com/isthmusdata/isthmus/internal/test/standin/federation"

@@ -19,7 +19,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
-	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
+	"github.com/isthmusdata/isthmus/control/seal"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/test/proc"

@@ -25,12 +25,12 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/clouds/assume"
+	"github.com/isthmusdata/isthmus/iam/clouds/issue"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsconfig"
-	"github.com/isthmusdata/isthmus/internal/clouds/assume"
-	"github.com/isthmusdata/isthmus/internal/clouds/issue"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/objstore/azurestore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )

@@ -16,9 +16,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam/clouds/issue"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	aws "github.com/isthmusdata/isthmus/iam/standin"
-	"github.com/isthmusdata/isthmus/internal/clouds/issue"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/test/standin"

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 )
 
 // listPartners prints the terms of all partners, or of one group, which need not be a partner.

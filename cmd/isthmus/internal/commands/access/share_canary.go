@@ -7,8 +7,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reading"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 )
 
 func newShareCanary() *cobra.Command {

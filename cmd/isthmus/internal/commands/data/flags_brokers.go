@@ -3,7 +3,7 @@ package data
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
 )
 
 // addBrokersFlags adds the flags of commands that are Kafka clients.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
 )
 
 func TestOnlyWhoSeesTheShareGetsACount(t *testing.T) {

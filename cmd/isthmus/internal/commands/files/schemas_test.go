@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/reconcile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo/local"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"

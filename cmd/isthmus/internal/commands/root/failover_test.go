@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo/local"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 

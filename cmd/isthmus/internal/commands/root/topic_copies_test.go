@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo/local"
 )
 
 // mirroredOrders is a control plane without agents that copy or work, so mirrors and tables stand still.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/agent"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 )
 
 // useCode sets the options that the code of isthmus invite create --server stands for, unless the user has set them. It leaves a

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/statuslog"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/statuslog"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/obs/telemetry"

@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
+	"github.com/isthmusdata/isthmus/control/seal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/obs"
 )

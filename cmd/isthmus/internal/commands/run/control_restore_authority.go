@@ -8,8 +8,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/control/seal"
 	"github.com/isthmusdata/isthmus/control/server"
-	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 

@@ -7,8 +7,8 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/objstore"

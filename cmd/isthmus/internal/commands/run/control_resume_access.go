@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )

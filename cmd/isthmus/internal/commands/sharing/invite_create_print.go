@@ -5,13 +5,13 @@ import (
 	"io"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/dialogue"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

@@ -10,16 +10,16 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/doctor"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam/clouds/assume"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/preflight"
-	"github.com/isthmusdata/isthmus/internal/clouds/assume"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/contexts"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/contexts"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/iam/identity"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/doctor"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo/local"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )

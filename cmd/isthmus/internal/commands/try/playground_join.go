@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo/local"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

@@ -1,0 +1,41 @@
+package reconcile
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// LeaveOutDerived removes from an export what apply derives, so that the file fits a cluster with another bucket.
+func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
+	var home client.Share
+	shares.InDefaultBucket(&home, x.Shares)
+	usual := clusterfile.ShareOf(home, clusterfile.Listing{})
+	for i := range f.Shares {
+		s := &f.Shares[i]
+		s.Roles = those(s.Roles, func(r clusterfile.Role) bool { return !x.isDerived(&role{r, s.Name}) })
+		if s.Bucket == home.Bucket {
+			s.LeaveOutStorage(usual)
+		}
+	}
+	f.Shares = those(f.Shares, func(s clusterfile.Share) bool {
+		return s.Name != topic.DefaultShare || len(s.Roles) > 0 || s.Listing != clusterfile.Listing{}
+	})
+	f.LeaveOutDefaults()
+}
+
+// isDerived reports whether a role is as commands make it for a grant.
+func (x *Cluster) isDerived(r *role) bool {
+	if x.granted == nil {
+		x.granted = map[id]bool{}
+		for _, g := range slices.Concat(x.Grants, x.Offers) {
+			x.granted[roleID(g.Share, g.Group, g.Access)] = true
+		}
+	}
+	usual := cloudsetup.BucketRoleName(client.BucketRoleFacts{Cluster: x.Status.Cluster, Share: client.Share{Name: r.share}, Group: r.Group, Access: r.Role.Role})
+	return x.granted[r.id()] && cloudsetup.RoleName(r.ARN) == usual && r.ExternalID == x.Status.Cluster+"/"+r.Group
+}

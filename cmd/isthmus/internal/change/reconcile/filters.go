@@ -1,0 +1,110 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+// expandFilters replaces drop and keep_rest by lists of fields, before anything is compared. It reads no records, because what a file means
+// must not depend on the moment at which it is applied.
+func (p *Plan) expandFilters(ctx context.Context, o *cli.Operator, wanted []object) error {
+	for _, entry := range wanted {
+		var err error
+		switch x := entry.(type) {
+		case *topicObject:
+			if x.Mirror == nil || !x.Mirror.Filter.AsksForRest() {
+				continue
+			}
+			local := schemas.Mirrored{Topic: x.Name, Kafka: true}
+			if x.Mirror.Inside() {
+				local = schemas.Mirrored{Topic: x.Mirror.From}
+			}
+			err = p.expand(ctx, o, x.Mirror.Filter, p.cluster.mirrors.byTopic[x.Name].GetSettings().GetFilter(), local, func(text string) error {
+				return x.Mirror.Faultf("filter", "%s", text)
+			})
+		case *partnerTopic:
+			err = p.expandForPartner(ctx, o, x)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// expandForPartner makes no call if the partner's filter has the fields already.
+func (p *Plan) expandForPartner(ctx context.Context, o *cli.Operator, x *partnerTopic) error {
+	f := x.Filter
+	if !f.AsksForRest() {
+		return nil
+	}
+	var have *mirrorpb.Filter
+	if was, exists := p.cluster.objects[x.id()].(*partnerTopic); exists {
+		have = was.Filter.Proto()
+	}
+	f.Format = cmp.Or(f.Format, have.GetFormat(), filter.Registry)
+	if rest := (filter.Rest{Drop: f.Drop, Have: have, Repeated: true}); !rest.NeedsLeaves(f.Proto()) {
+		if listed, _, err := rest.Expand(f.Proto(), nil); err == nil && mirrors.SameFilter(have, listed) {
+			setFields(f, listed)
+			return nil
+		}
+	}
+	return p.expand(ctx, o, f, have, schemas.Mirrored{Topic: x.name}, func(text string) error { return x.Faultf("", "%s", text) })
+}
+
+// expand lists the fields of one filter. have is the filter so far, and at adds the entry's place to a text.
+func (p *Plan) expand(ctx context.Context, o *cli.Operator, f *clusterfile.Filter, have *mirrorpb.Filter, local schemas.Mirrored, at func(string) error) error {
+	listed, notes, err := mirrors.Expand(ctx, o, filter.Rest{Drop: f.Drop, Have: have, Repeated: true}, f.Proto(), local, func() ([][]byte, error) {
+		return nil, errors.New("a file takes the fields from the source's schema, and plain JSON has none: " +
+			"list them in keep. isthmus mirror create with --drop or --keep-rest, and --dry-run, prints that list")
+	})
+	if err != nil {
+		return at(err.Error())
+	}
+	for _, text := range notes {
+		p.warn(at(text))
+	}
+	setFields(f, listed)
+	return nil
+}
+
+func setFields(f *clusterfile.Filter, listed *mirrorpb.Filter) {
+	f.Keep, f.Hash, f.Drop, f.KeepRest = listed.GetKeep(), listed.GetHash(), nil, false
+}
+
+// checkFilters compares new filters with their sources, as isthmus mirror create does.
+func (p *Plan) checkFilters(ctx context.Context, o *cli.Operator) error {
+	for _, c := range p.Changes {
+		x, _ := c.wanted.(*topicObject)
+		if !isMirror(c.wanted) {
+			continue
+		}
+		var was *mirrorpb.Filter
+		if old, exists := c.old.(*topicObject); exists {
+			was = old.Mirror.Filter.Proto()
+		}
+		local, config := schemas.Mirrored{Topic: x.Name, Kafka: true}, x.Overrides
+		if source, ok := p.after[id{topicKind, x.Mirror.From}].(*topicObject); ok && x.Mirror.Inside() {
+			local, config = schemas.Mirrored{Topic: source.Name}, source.Overrides
+		} else if seen := x.seen.GetTopics(); len(seen) > 0 {
+			config = seen[0].GetConfig()
+		}
+		warnings, err := mirrors.Suits(ctx, o, local, strings.Contains(config["cleanup.policy"], "compact"), was, x.Mirror.Filter.Proto())
+		if err != nil {
+			return x.Mirror.Faultf("filter", "%v", err)
+		}
+		for _, text := range warnings {
+			p.warn(x.Mirror.Faultf("filter", "%s", text))
+		}
+	}
+	return nil
+}

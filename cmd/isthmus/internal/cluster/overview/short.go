@@ -1,0 +1,242 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
+)
+
+// Short returns what is wrong with one remark for each cause, the health in one line, and the partners. The report must be judged.
+func (r *Report) Short() string {
+	found, delays := r.joinedFindings()
+	counts := map[string]int64{}
+	for _, x := range found {
+		counts[x.Mark]++
+	}
+	facts := words.CountOf(int64(len(r.Agents)), "agent") + ", " + words.CountOf(r.Topics, "topic")
+	if r.Throughput != nil {
+		facts += ", " + r.traffic()
+	}
+	if r.Version != "" {
+		facts += ", v" + strings.TrimPrefix(r.Version, "v")
+	}
+	health := Remark{Mark: MarkYes, Text: r.Cluster + " is healthy: " + facts}
+	if len(found) > 0 {
+		health = Remark{Mark: found[0].Mark, Text: fmt.Sprintf("%s has %s: %s", r.Cluster, sum(counts[MarkNo], counts[MarkCaution]), facts)}
+	}
+	parts := []string{Join(found) + Join(delays), health.String() + Join(r.StandbyRemarks()), r.shortPartnerTable()}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n")
+}
+
+// StandbyRemarks says for each followed source what a failover would lose. What is wrong has findings too.
+func (r *Report) StandbyRemarks() (all []Remark) {
+	for _, s := range r.Standbys {
+		x := Remark{Mark: MarkCaution, Text: s.String()}
+		switch {
+		case s.Problem != "":
+			x.Mark = MarkNo
+		case s.Whole():
+			x.Mark = MarkYes
+		case !s.Follows: // the source may only feed some mirrors
+			x.Mark = MarkNote
+		}
+		all = append(all, x)
+	}
+	return all
+}
+
+// joinedFindings returns the findings, the worst first, and apart from them the delays that explain no finding.
+func (r *Report) joinedFindings() (found, delays []Remark) {
+	rest := slices.Clone(r.Findings)
+	for _, d := range r.Delays {
+		explained := take(&rest, func(f Finding) bool { return r.explains(d, f) })
+		if len(explained) > 0 {
+			d.Mark = markOf(explained[0])
+			found = append(found, d.Remark)
+		} else if d.Transaction == "" || len(d.Mirrors)+len(d.ConsumerGroups) > 0 { // some jobs keep transactions open, and nobody waits
+			delays = append(delays, d.Remark)
+		}
+	}
+	// These are said anew, in the words of partners' terms.
+	take(&rest, func(f Finding) bool {
+		return f.Kind == KindGrantEnds || f.Kind == KindGrantEnded
+	})
+	for _, f := range joinConsequences(joinMirrors(rest)) {
+		found = append(found, f.remark())
+	}
+	found = slices.Concat(found, r.endRemarks(r.Reminders.Ended), r.endRemarks(r.Reminders.Ends))
+	slices.SortStableFunc(found, func(a, b Remark) int { return strings.Compare(b.Mark, a.Mark) }) // MarkNo sorts after MarkCaution
+	return found, delays
+}
+
+// take removes the findings that match, and returns them.
+func take(from *[]Finding, matches func(Finding) bool) (taken []Finding) {
+	*from = slices.DeleteFunc(*from, func(f Finding) bool {
+		is := matches(f)
+		if is {
+			taken = append(taken, f)
+		}
+		return is
+	})
+	return taken
+}
+
+func markOf(f Finding) string {
+	if f.Severity == Problem {
+		return MarkNo
+	}
+	return MarkCaution
+}
+
+func (f Finding) remark() Remark {
+	x := Remark{Mark: markOf(f), Text: cmp.Or(f.short, f.Text), Step: Step{Command: f.Help}}
+	if commands := adviceOf(f, nil); f.Help == "" && len(commands) > 0 {
+		x.Text = strings.TrimSuffix(x.Text, " ("+commands[0]+")")
+	}
+	// A command in the text that the lines break apart is more useful than a page.
+	if advice := adviceOf(f, x.textLines()); len(advice) > 0 {
+		x.Command = advice[0]
+	}
+	return x
+}
+
+// waitingMirror splits the control plane's findings about a mirror that copies nothing.
+var waitingMirror = lazyregexp.New(`^mirror (\S+) (waits|doesn't advance): (.*)$`)
+
+func (r *Report) explains(d Delay, f Finding) bool {
+	if f.Kind == KindConsumerGroup {
+		return !slices.ContainsFunc(f.About, func(name string) bool { return !slices.Contains(d.ConsumerGroups, name) })
+	}
+	if f.Kind != KindControlPlane || d.Transaction == "" {
+		return false
+	}
+	if parts := waitingMirror.FindStringSubmatch(f.Text); parts != nil {
+		return slices.Contains(d.Mirrors, parts[1])
+	}
+	if strings.HasSuffix(f.Text, " more mirrors wait: isthmus mirror list") {
+		return !slices.ContainsFunc(r.Mirrors, func(m mirrortext.Mirror) bool { return m.Delay != "" && !slices.Contains(d.Mirrors, m.Topic) })
+	}
+	return strings.HasPrefix(f.Text, fmt.Sprintf("transaction %q ", d.Transaction))
+}
+
+// joinMirrors makes one finding of the mirrors that wait for the same reason, and gives it their names and that reason.
+func joinMirrors(all []Finding) (joined []Finding) {
+	at := map[string]int{}
+	for _, f := range all {
+		parts := waitingMirror.FindStringSubmatch(f.Text)
+		if parts == nil || f.Kind != KindControlPlane {
+			joined = append(joined, f)
+			continue
+		}
+		i, known := at[parts[3]]
+		if !known {
+			at[parts[3]], f.About, f.Reason = len(joined), []string{parts[1]}, parts[3]
+			joined = append(joined, f)
+			continue
+		}
+		first := &joined[i]
+		first.About = append(first.About, parts[1])
+		first.short = fmt.Sprintf("the mirrors %s don't advance: %s", words.Some(first.About), first.Reason)
+	}
+	return joined
+}
+
+// joinConsequences leaves out findings that follow from others: mirrors without agents, and failed requests to a bucket that refuses.
+func joinConsequences(all []Finding) []Finding {
+	for _, cause := range slices.Clone(all) {
+		switch cause.Kind {
+		case KindShare:
+			take(&all, func(f Finding) bool { return f.Kind == KindRequests && f.About[0] == cause.About[0] })
+		case KindNoAgents:
+			var mirrors []string
+			for _, f := range take(&all, func(f Finding) bool { return waitsFor(f, cause.About) }) {
+				mirrors = append(mirrors, f.About...)
+			}
+			if i := slices.IndexFunc(all, func(f Finding) bool { return f.Text == cause.Text }); len(mirrors) > 0 {
+				all[i].short = cause.Text + ". Nothing is copied to " + words.Some(mirrors)
+			}
+		}
+	}
+	return all
+}
+
+// waitsFor reports whether a finding is about mirrors that lack the agents of some groups. Without groups, no agent runs at all.
+func waitsFor(f Finding, groups []string) bool {
+	rest, lacks := strings.CutPrefix(f.Reason, "no agent of group ")
+	group, _, _ := strings.Cut(rest, " ")
+	return lacks && f.Kind == KindControlPlane && (len(groups) == 0 || slices.Contains(groups, group))
+}
+
+// groupBy returns lists of the items with the same key, in the order of their first items.
+func groupBy[T any](all []T, key func(T) string) (lists [][]T) {
+	at := map[string]int{}
+	for _, x := range all {
+		k := key(x)
+		if _, known := at[k]; !known {
+			at[k], lists = len(lists), append(lists, nil)
+		}
+		lists[at[k]] = append(lists[at[k]], x)
+	}
+	return lists
+}
+
+func appendNew(names []string, name string) []string {
+	if slices.Contains(names, name) {
+		return names
+	}
+	return append(names, name)
+}
+
+// endRemarks describes grants that end soon, or have ended. It joins a partner's topics that one command renews.
+func (r *Report) endRemarks(ends []client.GrantEnd) (all []Remark) {
+	a := r.Adviser(r.rights)
+	staysEnded := func(g client.AccessGrant) bool {
+		return reach.Ended(g, a.Now) && ((!g.Prefix && r.missing[g.Topic]) || a.OpensTooMuch(g))
+	}
+	causes := groupBy(ends, func(e client.GrantEnd) string {
+		g := e.Grant
+		if _, found := a.termOf(g); !found || e.Renewal != 0 || !a.Rights.Decides(g.Share) {
+			return g.Name
+		}
+		return strings.Join([]string{g.Group, g.Share, g.Access, words.Date(words.Last(g.Until))}, " ")
+	})
+	for _, same := range causes[:min(len(causes), maxAccessTexts)] {
+		g, renewal := same[0].Grant, same[0].Renewal
+		var topics, terms []string
+		for _, e := range same {
+			name, _ := a.termOf(e.Grant)
+			topics, terms = appendNew(topics, words.Pattern(e.Grant.Topic, e.Grant.Prefix)), appendNew(terms, name)
+		}
+		if g.Topic == "" {
+			topics = []string{"all of " + g.Share}
+		}
+		x := Remark{MarkCaution, fmt.Sprintf("%s may %s %s only until %s.", g.Group, words.ShortVerb(g.Access), words.Some(topics), words.LastDay(g.Until)), a.Renew(g)}
+		if reach.Ended(g, a.Now) {
+			x.Text = fmt.Sprintf("%s can no longer %s %s: its grant expired on %s.", g.Group, words.ShortVerb(g.Access), words.Some(topics), words.LastDay(g.Until))
+		}
+		switch {
+		case staysEnded(g):
+			x.Step = a.ByOwner(g.Share, Step{Purpose: "To keep it at that", Command: "isthmus grant delete " + g.Name})
+		case renewal != 0:
+			x.Step = a.ByOwner(g.Share, Step{Purpose: "To renew it as asked", Command: fmt.Sprint("isthmus request approve ", renewal)})
+		case len(same) > 1:
+			x.Step = a.renewTopics(g, terms...)
+		}
+		all = append(all, x)
+	}
+	if len(causes) > maxAccessTexts {
+		text := "More grants expire within 14 days."
+		if reach.Ended(ends[0].Grant, a.Now) {
+			text = "More grants have expired in the last 14 days."
+		}
+		all = append(all, Remark{MarkCaution, text, Step{Command: "isthmus grant list"}})
+	}
+	return all
+}
