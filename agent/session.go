@@ -39,7 +39,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 		request.PeerAddress = reachable(a.peers.Addr(), a.gossip.Address())
 	}
 	a.membership = client.NewMembership(a.client, request, client.Hooks{
-		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, Walls: a.accessChanged,
+		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, AccessChanged: a.accessChanged,
 		Denied: func(err error) { a.loginDenied(life, err) },
 		Keys:   func(k client.Keys) { a.changeKeys(life, k) }, Reached: func(ok bool) { a.controlReached(life, ok) },
 		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported, HeldBack: a.heldBack.Producers,

@@ -466,8 +466,8 @@ func TestMembershipAsksAgainWhileDenied(t *testing.T) {
 		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
 			Granted: func(Grant) { news <- "granted" }, Ended: func(uint64) { news <- "ended" }, Seeds: func([]string) {},
 			Denied: func(error) { news <- "denied" },
-			Walls: func(b Beat) {
-				said := fmt.Sprintf("version %d, %d requests, %d agents", b.Walls, b.Quota.Requests, b.Agents)
+			AccessChanged: func(b Beat) {
+				said := fmt.Sprintf("version %d, %d requests, %d agents", b.AccessVersion, b.Quota.Requests, b.Agents)
 				for _, s := range b.Shares {
 					said += " " + s.Name + " as " + s.Roles[0].ARN
 				}

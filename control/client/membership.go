@@ -32,8 +32,8 @@ type Hooks struct {
 	Ended func(session uint64)
 	// Seeds is called when the addresses of the group's active agents have changed.
 	Seeds func(seeds []string)
-	// Walls is called when the group's rights, shares or quota may have changed. It may be nil.
-	Walls func(Beat)
+	// AccessChanged is called when the group's rights, shares or quota may have changed. It may be nil.
+	AccessChanged func(Beat)
 	// Keys is called when the group's keys change. It must return quickly. Call UseKeys when the new keys are in
 	// use; until then Keys is called again. It may be nil.
 	Keys func(Keys)
@@ -227,7 +227,7 @@ func (m *Membership) BeatNow() { sched.Signal(m.hurry) }
 func (m *Membership) UseKeys(epoch uint64) { m.epoch.Store(epoch) }
 
 // notifyChanges calls the hooks for changes in a heartbeat's answer. The login does not return the value of
-// Walls, so the first heartbeat after it always counts as a change.
+// AccessChanged, so the first heartbeat after it always counts as a change.
 func (m *Membership) notifyChanges(last, beat Beat, first bool) {
 	if !slices.Equal(last.Seeds, beat.Seeds) {
 		m.hooks.Seeds(beat.Seeds)
@@ -250,8 +250,8 @@ func (m *Membership) notifyChanges(last, beat Beat, first bool) {
 	if m.hooks.Keys != nil && beat.Keys != nil {
 		m.hooks.Keys(*beat.Keys)
 	}
-	if m.hooks.Walls != nil && (first || last.Walls != beat.Walls || last.Quota != beat.Quota || last.Agents != beat.Agents) {
-		m.hooks.Walls(beat)
+	if m.hooks.AccessChanged != nil && (first || last.AccessVersion != beat.AccessVersion || last.Quota != beat.Quota || last.Agents != beat.Agents) {
+		m.hooks.AccessChanged(beat)
 	}
 }
 

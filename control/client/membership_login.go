@@ -43,14 +43,14 @@ type Grant struct {
 
 // Beat is the answer to a heartbeat.
 type Beat struct {
-	Ended        bool
-	Seeds        []string
-	Shares       []Share // current shares
-	Quota        Quota
-	Agents       int32
-	Walls        uint64 // increases with every change of the access config
-	Keys         *Keys  // nil: the agent has confirmed the last epoch
-	LoginVersion uint64 // see Hooks.LoginVersion
+	Ended         bool
+	Seeds         []string
+	Shares        []Share // current shares
+	Quota         Quota
+	Agents        int32
+	AccessVersion uint64 // increases with every change of the access config
+	Keys          *Keys  // nil: the agent has confirmed the last epoch
+	LoginVersion  uint64 // see Hooks.LoginVersion
 
 	rules  *controlpb.ClientRules // nil: the agent has the latest
 	topics *controlpb.TopicsUpdate
@@ -139,7 +139,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 	return Beat{
 		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: agentShares(got.GetShares(), got.GetUnaskedShares(), got.GetEncryptedShares()),
 		Quota:  quotaOf(got.GetQuota()),
-		Agents: got.GetAgents(), Walls: got.GetWalls(), Keys: keysOf(got.GetKeys()),
+		Agents: got.GetAgents(), AccessVersion: got.GetWalls(), Keys: keysOf(got.GetKeys()),
 		LoginVersion: got.GetUsers().GetVersion(), rules: got.GetAcls().GetRules(), topics: got.GetTopics(), parts: partsOf(request.GetQuotaWants(), got.GetQuotaParts()),
 		authorities: got.GetUsers().GetAuthorities(),
 	}, nil

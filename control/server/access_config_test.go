@@ -447,11 +447,11 @@ func TestHeartbeatsCarryTheAccessConfig(t *testing.T) {
 		w.op.PutGroup(ctx, client.AgentGroup{Name: "prod", Quota: client.Quota{BytesIn: 5}}),
 		w.op.RemoveGrant(ctx, "p2"))
 	second := beat(w.prod)
-	if second.Walls <= first.Walls || said(second.Shares) != "default at mem://  []" || second.Quota.BytesIn != 5 {
+	if second.AccessVersion <= first.AccessVersion || said(second.Shares) != "default at mem://  []" || second.Quota.BytesIn != 5 {
 		t.Errorf("first %+v, then %+v", first, second)
 	}
 	w.member("p2", "prod", controlpb.RoleProduce)
-	if third := beat(w.prod); third.Agents != 2 || third.Walls != second.Walls {
+	if third := beat(w.prod); third.Agents != 2 || third.AccessVersion != second.AccessVersion {
 		t.Errorf("then %+v", third)
 	}
 }

@@ -136,9 +136,9 @@ func (p *Plan) askLeader(ctx context.Context, o *cli.Operator, steps []*step) er
 	r := &controlpb.CheckChangesRequest{}
 	var access, logins, issuers []*step
 	for _, s := range steps {
-		switch walls, users, issuer := s.command.GetChangeWalls(), s.command.GetUsers().GetChange(), s.command.GetInvitations().GetChange().GetPutIssuer(); {
-		case len(walls.GetOwn()) > 0, walls != nil && len(p.cluster.terraforms) > 0:
-			access, r.Access = append(access, s), append(r.Access, walls.GetChange())
+		switch config, users, issuer := s.command.GetChangeWalls(), s.command.GetUsers().GetChange(), s.command.GetInvitations().GetChange().GetPutIssuer(); {
+		case len(config.GetOwn()) > 0, config != nil && len(p.cluster.terraforms) > 0:
+			access, r.Access = append(access, s), append(r.Access, config.GetChange())
 		case users.GetPutRule() != nil || users.GetPutIssuer() != nil:
 			logins, r.Logins = append(logins, s), append(r.Logins, users)
 		case issuer != nil:
