@@ -34,7 +34,7 @@ var (
 func (m leaderMetrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc, tableRecords, tableErrors, tableBytes, tableLag, tableMissed,
-		mirrorLag, mirrorBehind, mirrorMissed, mirrorMisfit, limitUsedDesc,
+		mirrorLag, mirrorBehind, mirrorMissed, mirrorUnreadable, limitUsedDesc,
 	} {
 		to <- d
 	}

@@ -124,8 +124,8 @@ func TestACompactedMirrorKeepsNoRowThatNothingWouldReplace(t *testing.T) {
 	}
 }
 
-// withMisfits gives the mirror part a hidden condition, three misfits, and five missed offsets.
-func (w *partners) withMisfits() *partners {
+// withUnreadable gives the mirror part a hidden condition, three unreadable records, and five missed offsets.
+func (w *partners) withUnreadable() *partners {
 	t, ctx, agent := w.t, w.t.Context(), w.agents["hidden-export"]
 	must(t, w.op.ChangeMirror(ctx, ofKafka("part", "delete", filterOf("json", "hidden=1", "id", "email"))))
 	work, err := agent.PollMirrors(ctx, nil)
@@ -141,7 +141,7 @@ func (w *partners) withMisfits() *partners {
 
 func TestOwnersSeeMisfits(t *testing.T) {
 	t.Parallel()
-	w := newPartners(t).withMirror().withMisfits()
+	w := newPartners(t).withMirror().withUnreadable()
 	const want = "the filter of mirror part has withheld records that it can't evaluate: 3 so far, the last in partition 0 at offset 7: hidden is"
 	if got := warningsOf(t, w.op.Client); !strings.Contains(got, want) || strings.Contains(got, "is\nodd") {
 		t.Error(got)
@@ -163,7 +163,7 @@ func TestStatusNamesTheEnvelopeForAConditionOnOneRow(t *testing.T) {
 
 func TestReadersSeeOnlyTheFieldsOfAFilter(t *testing.T) {
 	t.Parallel()
-	w, ctx := newPartners(t).withMirror().withMisfits(), t.Context()
+	w, ctx := newPartners(t).withMirror().withUnreadable(), t.Context()
 	second := mirrorOf("second", "part", "orders")
 	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "second-1", Group: "hidden-export", Share: "for-lab", Access: "fetch"}),
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "second-2", Group: "hidden-export", Share: "orders", Access: "produce"}),

@@ -67,7 +67,7 @@ func forReader(x *mirrorpb.Status) {
 	}
 }
 
-// missedFor is how long status warns of missed offsets, and of misfits.
+// missedFor is how long status warns of missed offsets, and of unreadable records.
 const missedFor = 24 * time.Hour
 
 // mirrorWarnings says which mirrors don't do what they should. Only the leader knows all of that.
@@ -123,7 +123,7 @@ func (s *service) mirrorWarnings(st *control.State, r access.Rights, visited fun
 		for _, text := range x.GetFilterWarnings() {
 			notable.add("the filter of mirror %s may be out of date or wrong: %s (isthmus mirror describe %[1]s)", x.GetTopic(), printable.Line(text))
 		}
-		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently && !slices.Contains(x.GetFilterProblems(), at.GetMisfits().GetLastReason()) {
+		if at := lastUnreadable(x); at.GetMisfits().GetLastAt() > recently && !slices.Contains(x.GetFilterProblems(), at.GetMisfits().GetLastReason()) {
 			notable.add("the filter of mirror %s has withheld records that it can't evaluate: %d so far, the last in partition %d at offset %d: %s",
 				x.GetTopic(), x.GetMisfits(), at.GetIndex(), at.GetMisfits().GetLastOffset(), printable.Line(at.GetMisfits().GetLastReason()))
 		}
@@ -150,8 +150,8 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 	if m.GetSettings().GetFilter() == nil {
 		return
 	}
-	var partitions, withMisfits []*mirrorpb.Counts
-	reasons := map[field.Misfit]bool{}
+	var partitions, withUnreadable []*mirrorpb.Counts
+	reasons := map[field.Unreadable]bool{}
 	for _, p := range x.GetPartitions() {
 		c := p.GetPosition().GetCounts()
 		if c.GetVersion() != m.GetVersion() {
@@ -162,7 +162,7 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 			x.Counts.Seen, x.Counts.Since = nil, nil
 		}
 		if last := p.GetPosition().GetMisfits(); last.GetLastAt() > now-missedFor.Milliseconds() {
-			reasons[field.Misfit(last.GetLastReason())], withMisfits = true, append(withMisfits, c)
+			reasons[field.Unreadable(last.GetLastReason())], withUnreadable = true, append(withUnreadable, c)
 		}
 	}
 	t, _ := st.TopicByName(x.GetTopic())
@@ -175,12 +175,12 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 		return
 	}
 	x.FilterProblems, x.FilterWarnings = rules.Doubts(partitions)
-	x.FilterProblems = append(x.FilterProblems, rules.LostRows(reasons, withMisfits)...)
+	x.FilterProblems = append(x.FilterProblems, rules.LostRows(reasons, withUnreadable)...)
 	x.FilterWarnings = append(rules.SureLeaks(), x.FilterWarnings...)
 }
 
-// lastMisfit returns the position with the latest misfit, or nil.
-func lastMisfit(x *mirrorpb.Status) (last *mirrorpb.Position) {
+// lastUnreadable returns the position with the latest unreadable record, or nil.
+func lastUnreadable(x *mirrorpb.Status) (last *mirrorpb.Position) {
 	for _, p := range x.GetPartitions() {
 		if p.GetPosition().GetMisfits().GetLastAt() > last.GetMisfits().GetLastAt() {
 			last = p.GetPosition()
@@ -194,10 +194,10 @@ func mirrorDesc(name, help string) *prometheus.Desc {
 }
 
 var (
-	mirrorLag    = mirrorDesc("lag_seconds", "How long the oldest record has waited that each mirror has yet to copy.")
-	mirrorBehind = mirrorDesc("lag_records", "Offsets of its source that it has yet to copy.")
-	mirrorMissed = mirrorDesc("missed_records", "Offsets that were gone before it had copied them.")
-	mirrorMisfit = mirrorDesc("misfit_records", "Records that its filter has withheld because it couldn't evaluate them.")
+	mirrorLag        = mirrorDesc("lag_seconds", "How long the oldest record has waited that each mirror has yet to copy.")
+	mirrorBehind     = mirrorDesc("lag_records", "Offsets of its source that it has yet to copy.")
+	mirrorMissed     = mirrorDesc("missed_records", "Offsets that were gone before it had copied them.")
+	mirrorUnreadable = mirrorDesc("misfit_records", "Records that its filter has withheld because it couldn't evaluate them.")
 )
 
 // collectMirrors sends the metrics of all mirrors.
@@ -213,7 +213,7 @@ func (m leaderMetrics) collectMirrors(to chan<- prometheus.Metric) {
 		gauge := func(d *prometheus.Desc, v float64) {
 			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, x.GetShare(), x.GetTopic())
 		}
-		gauge(mirrorMisfit, float64(x.GetMisfits()))
+		gauge(mirrorUnreadable, float64(x.GetMisfits()))
 		if gauge(mirrorMissed, float64(x.GetMissed())); x.LagMs != nil {
 			gauge(mirrorLag, float64(x.GetLagMs())/1000)
 			gauge(mirrorBehind, float64(x.GetOffsetsBehind()))

@@ -25,7 +25,7 @@ type Selection struct {
 	Fields map[string]*Selection
 	// Rest means that the fields without a selection of their own pass whole.
 	Rest bool
-	// Numbered means that one of Fields is a number. A list here is a misfit, since the owner may have meant a position in it.
+	// Numbered means that one of Fields is a number. A list here is unreadable, since the owner may have meant a position in it.
 	Numbered bool
 	// Guarded are those of Fields that lead to a hash, and that would pass with the rest if they had another name. See Guard.
 	Guarded []string
@@ -47,7 +47,7 @@ func (s *Selection) Of(name string) *Selection {
 	return whole
 }
 
-// OfRenamed is Of for a field that has had other names. A hash follows its field. The error is a Misfit.
+// OfRenamed is Of for a field that has had other names. A hash follows its field. The error is an Unreadable.
 func (s *Selection) OfRenamed(name string, former ...string) (*Selection, error) {
 	for _, was := range former {
 		switch {
@@ -55,7 +55,7 @@ func (s *Selection) OfRenamed(name string, former ...string) (*Selection, error)
 		case !slices.Contains(s.Guarded, name):
 			name = was
 		case s.Fields[was].hashed != s.Fields[name].hashed: // either selection would pass what the other hashes
-			return nil, Misfit(fmt.Sprintf("one field has been both %s and %s: hash the same fields inside both", s.Fields[was].Path, s.Fields[name].Path))
+			return nil, Unreadable(fmt.Sprintf("one field has been both %s and %s: hash the same fields inside both", s.Fields[was].Path, s.Fields[name].Path))
 		}
 	}
 	return s.Of(name), nil
@@ -77,9 +77,9 @@ func (s *Selection) Guard() (hashes bool) {
 	return hashes || s.Action == Hash
 }
 
-// Lacks is the misfit for a record whose schema has no field for one of Guarded.
-func (s *Selection) Lacks(name string) Misfit {
-	return Misfit(fmt.Sprintf("its schema lacks %s: under another name, that field would pass with the * and not be hashed", s.Fields[name].Path))
+// Lacks is the reason for a record whose schema has no field for one of Guarded.
+func (s *Selection) Lacks(name string) Unreadable {
+	return Unreadable(fmt.Sprintf("its schema lacks %s: under another name, that field would pass with the * and not be hashed", s.Fields[name].Path))
 }
 
 // Place is how the schemas of a topic tell a field: in Protobuf by its message and number, and in Avro by its name alone.
@@ -167,27 +167,27 @@ func (s *Selection) Beyond(limit *Selection) (path string, found bool) {
 	return path, found
 }
 
-// Misfit says why a record is withheld. It never quotes the record: neither its values, nor its names, nor its numbers.
-type Misfit string
+// Unreadable says why a record is withheld. It never quotes the record: neither its values, nor its names, nor its numbers.
+type Unreadable string
 
-func (m Misfit) Error() string { return string(m) }
+func (m Unreadable) Error() string { return string(m) }
 
 // MaxBytes bounds a record before and after a filter. Hashes and empty fields can be longer than what they replace.
 const MaxBytes = 32 << 20
 
-// TooLarge is the misfit beyond MaxBytes.
-const TooLarge Misfit = "it has more than 32 MiB before or after the filter"
+// TooLarge is the reason beyond MaxBytes.
+const TooLarge Unreadable = "it has more than 32 MiB before or after the filter"
 
-// Unexpected is the misfit for a field of a type that its action doesn't take. found is such as "an object".
-func (s *Selection) Unexpected(found string) Misfit {
+// Unexpected is the reason for a field of a type that its action doesn't take. found is such as "an object".
+func (s *Selection) Unexpected(found string) Unreadable {
 	name := cmp.Or(s.Path, "the value")
 	switch s.Action {
 	case Keep:
-		return Misfit(fmt.Sprintf("%s is %s, and is kept only as a single value: name its fields, or %[1]s.*", name, found))
+		return Unreadable(fmt.Sprintf("%s is %s, and is kept only as a single value: name its fields, or %[1]s.*", name, found))
 	case Hash:
-		return Misfit(fmt.Sprintf("%s is %s, which can't be hashed", name, found))
+		return Unreadable(fmt.Sprintf("%s is %s, which can't be hashed", name, found))
 	}
-	return Misfit(fmt.Sprintf("%s is %s, where the filter expects an object with fields", name, found))
+	return Unreadable(fmt.Sprintf("%s is %s, where the filter expects an object with fields", name, found))
 }
 
 // Digest is a keyed hash. It is written as 32 hex digits, or as a long from its first eight bytes.

@@ -30,8 +30,8 @@ type watchKind uint8
 const (
 	inCondition watchKind = iota // those that have the path
 	hashedPath                   // likewise
-	noOldRow                     // the misfits OnlyKey
-	unproven                     // the misfits Unproven
+	noOldRow                     // the reason OnlyKey
+	unproven                     // the reason Unproven
 	guessedHash                  // those in which a number is hashed because of a message with another name
 	bypassed                     // those in JSON that lack a hashed path, and may have its field under another name
 	keptPath                     // those that have the path, or whose schema has it
@@ -200,10 +200,10 @@ func (r *Rules) Unwatched() (warnings []string) {
 
 const nameFields = "Replace the * by the fields to keep"
 
-// LostRows returns the problems that readers may keep a row. last has the reasons of the recent misfits, and partitions the counts of their
-// partitions. A partition has the reason of its last misfit only, so its counts tell of the earlier ones.
-func (r *Rules) LostRows(last map[field.Misfit]bool, partitions []*mirrorpb.Counts) (problems []string) {
-	report := func(reason field.Misfit, earlier string) {
+// LostRows returns the problems that readers may keep a row. last has the reasons of recent unreadable records, and partitions the
+// counts of their partitions. A partition has only its last reason, so its counts tell of the earlier ones.
+func (r *Rules) LostRows(last map[field.Unreadable]bool, partitions []*mirrorpb.Counts) (problems []string) {
+	report := func(reason field.Unreadable, earlier string) {
 		if last[reason] {
 			problems = append(problems, string(reason))
 		} else if slices.ContainsFunc(partitions, func(c *mirrorpb.Counts) bool { return r.Withheld(c, reason) }) {
@@ -217,15 +217,15 @@ func (r *Rules) LostRows(last map[field.Misfit]bool, partitions []*mirrorpb.Coun
 	return problems
 }
 
-// Withheld reports whether a partition's counts have a misfit of the reason OnlyKey or Unproven.
-func (r *Rules) Withheld(c *mirrorpb.Counts, reason field.Misfit) bool {
+// Withheld reports whether a partition's counts have an unreadable record of the reason OnlyKey or Unproven.
+func (r *Rules) Withheld(c *mirrorpb.Counts, reason field.Unreadable) bool {
 	bit := r.bitOf(reason)
 	at := bits.TrailingZeros64(bit)
 	return bit != 0 && at < len(c.GetSeen()) && c.GetSeen()[at] > 0
 }
 
-// bitOf returns the bit of a misfit that has a count of its own, or 0. The control plane keeps only the reason of the last misfit.
-func (r *Rules) bitOf(reason field.Misfit) uint64 {
+// bitOf returns the bit of a reason that has a count of its own, or 0. The control plane keeps only the last reason.
+func (r *Rules) bitOf(reason field.Unreadable) uint64 {
 	switch reason {
 	case OnlyKey:
 		return r.bits[noOldRow]
@@ -251,7 +251,7 @@ func (r *Rules) Exposes() bool {
 type outcome uint8
 
 const (
-	uncounted outcome = iota // a misfit, which has its own count
+	uncounted outcome = iota // an unreadable record, which has its own count
 	passed
 	failed  // a condition
 	lacking // the field or header of a condition

@@ -17,17 +17,17 @@ const (
 	NoEnvelope   = "none"
 )
 
-// OnlyKey is the misfit for an update or a delete that doesn't say what the row was.
-const OnlyKey field.Misfit = "before is missing or looks made up, so the filter can't tell whose row it was, and readers may keep that row. " +
+// OnlyKey is the reason for an update or a delete that doesn't say what the row was.
+const OnlyKey field.Unreadable = "before is missing or looks made up, so the filter can't tell whose row it was, and readers may keep that row. " +
 	"In PostgreSQL, run ALTER TABLE with REPLICA IDENTITY FULL. In MySQL, set binlog_row_image=FULL"
 
-// Unproven is the misfit for an old row that may be made up without looking so.
-const Unproven field.Misfit = "a delete was withheld" + whyUnproven
+// Unproven is the reason for an old row that may be made up without looking so.
+const Unproven field.Unreadable = "a delete was withheld" + whyUnproven
 
 const whyUnproven = ", because Debezium may have made up its old row, and readers may keep that row. " +
 	"If the table has REPLICA IDENTITY FULL, or binlog_row_image=FULL in MySQL, say so with --envelope debezium-full"
 
-const errNoChange field.Misfit = "the value is not a change from Debezium, with op, before and after"
+const errNoChange field.Unreadable = "the value is not a change from Debezium, with op, before and after"
 
 // metadata are the fields of an envelope that pass. Others may have a row's values, such as source.query.
 var metadata = []string{

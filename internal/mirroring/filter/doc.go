@@ -3,9 +3,9 @@
 // # Guarantees
 //
 //   - Only what is named passes. Output is written anew from the named parts, never made by removing the others.
-//   - A record that could be read in two ways, or that has another type than a path expects, is a misfit. Nothing of it passes, except
+//   - A record that could be read in two ways, or that has another type than a path expects, is unreadable. Nothing of it passes, except
 //     that a compacted mirror gets a tombstone for its key.
-//   - The reason for a misfit names paths of the filter, and nothing of the record.
+//   - The reason for an unreadable record names paths of the filter, and nothing of the record.
 //
 // # Terms
 //

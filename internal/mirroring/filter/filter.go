@@ -38,8 +38,8 @@ func New(rules *Rules, key []byte, compacted bool) (*Filter, error) {
 type Verdict struct {
 	// Passed is what the mirror gets, or nil. It is valid until the Reader's next call.
 	Passed *record.Content
-	// Misfit says why the record could not be judged. Passed is then nil, or a tombstone.
-	Misfit field.Misfit
+	// Unreadable says why the record could not be judged. Passed is then nil, or a tombstone.
+	Unreadable field.Unreadable
 	// Unmet is the condition that the record fails, or "".
 	Unmet string
 
@@ -64,12 +64,12 @@ func (r *Reader) Apply(f *Filter) (Verdict, error) {
 		}
 	}
 	if err != nil {
-		misfit, isMisfit := errors.AsType[field.Misfit](err)
-		if !isMisfit {
+		misfit, isUnreadable := errors.AsType[field.Unreadable](err)
+		if !isUnreadable {
 			return Verdict{}, err
 		}
 		guessed := v.present & f.rules.bits[guessedHash] // the guess may be the cause
-		*v = Verdict{Misfit: misfit, present: guessed | f.rules.bitOf(misfit)}
+		*v = Verdict{Unreadable: misfit, present: guessed | f.rules.bitOf(misfit)}
 	}
 	if v.Passed = r.tombstone(f); r.record.Value == nil && v.outcome == lacking {
 		if v.outcome, v.absent = deleted, 0; v.Passed != nil {
@@ -79,7 +79,7 @@ func (r *Reader) Apply(f *Filter) (Verdict, error) {
 	return *v, nil
 }
 
-// meets says whether all conditions hold. A record that clearly fails one is no misfit, whatever else is wrong with it.
+// meets says whether all conditions hold. A record that clearly fails one is not unreadable, whatever else is wrong with it.
 func (r *Reader) meets(format string, conditions []condition) (_ outcome, doubt error) {
 	for i := range conditions {
 		c := &conditions[i]
@@ -97,7 +97,7 @@ func (r *Reader) meets(format string, conditions []condition) (_ outcome, doubt 
 				r.verdict.Unmet = c.text
 				return failed, nil
 			}
-		} else if _, misfit := errors.AsType[field.Misfit](err); !misfit {
+		} else if _, misfit := errors.AsType[field.Unreadable](err); !misfit {
 			return uncounted, err
 		}
 		doubt = cmp.Or(doubt, err)

@@ -180,9 +180,9 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 		r.Reset(content(c.in))
 		for range 2 { // the second filter gets what the first has parsed
 			v, err := r.Apply(f)
-			if got := digest.ReplaceAllString(describe(v.Passed), "#"); err != nil || got != c.passed || !strings.Contains(string(v.Misfit), c.misfit) ||
-				(v.Misfit == "") != (c.misfit == "") || strings.Contains(string(v.Misfit), "SECRET") {
-				t.Errorf("%s of %.200q: %q, misfit %q, %v; want %q, misfit %q", c.settings, c.in, got, v.Misfit, err, c.passed, c.misfit)
+			if got := digest.ReplaceAllString(describe(v.Passed), "#"); err != nil || got != c.passed || !strings.Contains(string(v.Unreadable), c.misfit) ||
+				(v.Unreadable == "") != (c.misfit == "") || strings.Contains(string(v.Unreadable), "SECRET") {
+				t.Errorf("%s of %.200q: %q, misfit %q, %v; want %q, misfit %q", c.settings, c.in, got, v.Unreadable, err, c.passed, c.misfit)
 			}
 		}
 	}

@@ -132,7 +132,7 @@ func TestAHashFollowsItsField(t *testing.T) {
 		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email", "c.phone"}})
 		for range 2 { // the second record finds what the first has learnt
 			v := s.apply(f, record.Content{Value: s.encode(id, c.in)})
-			got, _, _ := strings.Cut(string(v.Misfit), ":")
+			got, _, _ := strings.Cut(string(v.Unreadable), ":")
 			if v.Passed != nil {
 				got = digest.ReplaceAllString(s.decode(id, v.Passed.Value), "#")
 			}
@@ -280,8 +280,8 @@ func TestI17AReadersCopyEqualsTheFilteredTable(t *testing.T) {
 			got, v := x.filter(t, f, e)
 			_, had := copied[id]
 			switch {
-			case v.Misfit != "":
-				t.Fatalf("%+v: %s", e, v.Misfit)
+			case v.Unreadable != "":
+				t.Fatalf("%+v: %s", e, v.Unreadable)
 			case got == nil:
 			case got.Op == "t":
 				clear(copied)
@@ -331,18 +331,18 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 	} {
 		for _, x := range encodings {
 			got, v := x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{c.where}, Keep: []string{"id"}}), c.e)
-			if (got != nil) != c.passes || (v.Misfit == filter.OnlyKey) != c.misfit {
-				t.Errorf("%v, %s, %+v: gets %+v, misfit %q", x, c.where, c.e, got, v.Misfit)
+			if (got != nil) != c.passes || (v.Unreadable == filter.OnlyKey) != c.misfit {
+				t.Errorf("%v, %s, %+v: gets %+v, misfit %q", x, c.where, c.e, got, v.Unreadable)
 			}
 		}
 	}
 	for _, x := range []encoding{{0, true}, {1, false}} { // their schemas have the defaults
 		f := filterOf(x.id, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{"tenant=house"}, Keep: []string{"id"}})
-		if got, v := x.filter(t, f, envelope{Op: "d", Before: &row{ID: 7, Tenant: "house"}}); got != nil || v.Misfit != filter.OnlyKey {
+		if got, v := x.filter(t, f, envelope{Op: "d", Before: &row{ID: 7, Tenant: "house"}}); got != nil || v.Unreadable != filter.OnlyKey {
 			t.Errorf("%v: a row of defaults gives %+v", x, got)
 		}
 		if got, v := x.filter(t, f, envelope{Op: "d", Before: &row{ID: 7, Tenant: "house", Note: "real"}}); got == nil {
-			t.Errorf("%v: a real row with a default is withheld: %s", x, v.Misfit)
+			t.Errorf("%v: a real row with a default is withheld: %s", x, v.Unreadable)
 		}
 	}
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{"tenant=acme"}})
@@ -350,7 +350,7 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 		`{"op":"d","before":{"id":7}}`: "REPLICA IDENTITY FULL", `{"tenant":"acme"}`: "not a change", `{"op":"m"}`: "not a change", `{"op":"c","after":"{}"}`: "not a change",
 		`{"schema":{"fields":[{"fields":[{"default":"acme"}]}]},"payload":{"op":"d","before":{"id":7,"tenant":"acme"}}}`: "REPLICA IDENTITY FULL",
 	} {
-		if v := envelopes.apply(f, record.Content{Key: []byte(`{"schema":{"name":"acme.Key"},"payload":{"id":7}}`), Value: []byte(value)}); v.Passed != nil || !strings.Contains(string(v.Misfit), misfit) {
+		if v := envelopes.apply(f, record.Content{Key: []byte(`{"schema":{"name":"acme.Key"},"payload":{"id":7}}`), Value: []byte(value)}); v.Passed != nil || !strings.Contains(string(v.Unreadable), misfit) {
 			t.Errorf("%s: %+v", value, v)
 		}
 	}
@@ -363,7 +363,7 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 			}
 		}
 	}
-	if v := envelopes.apply(f, record.Content{Key: []byte("of any row")}); v.Passed != nil || v.Misfit != "" {
+	if v := envelopes.apply(f, record.Content{Key: []byte("of any row")}); v.Passed != nil || v.Unreadable != "" {
 		t.Errorf("a tombstone: %+v", v)
 	}
 }
@@ -380,8 +380,8 @@ func TestI17AMadeUpRowNeverPassesWithoutTheOwnersWord(t *testing.T) {
 			where = append(where, "team!=1")
 		}
 		got, v := x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: where, Keep: []string{"id"}}), e)
-		if got != nil || !strings.Contains(string(v.Misfit), "REPLICA IDENTITY FULL") {
-			t.Fatalf("the reader gets %+v, and the misfit is %q", got, v.Misfit)
+		if got != nil || !strings.Contains(string(v.Unreadable), "REPLICA IDENTITY FULL") {
+			t.Fatalf("the reader gets %+v, and the misfit is %q", got, v.Unreadable)
 		}
 	})
 }
@@ -394,20 +394,20 @@ func TestEachConditionNeedsItsOwnProof(t *testing.T) {
 			return x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: where, Keep: []string{"id", "team"}}), e)
 		}
 		for _, where := range [][]string{{"id>1", "tenant=house"}, {"tenant!=acme", "team=5"}, {"tenant=acme"}, {"team=5", "tenant=acme"}} {
-			if got, v := apply(envelope{Op: "d", Before: madeUp}, where...); got != nil || v.Misfit != filter.Unproven {
-				t.Errorf("%v, %s: a delete gives %+v, and the misfit %q", x, where, got, v.Misfit)
+			if got, v := apply(envelope{Op: "d", Before: madeUp}, where...); got != nil || v.Unreadable != filter.Unproven {
+				t.Errorf("%v, %s: a delete gives %+v, and the misfit %q", x, where, got, v.Unreadable)
 			}
 		}
-		if got, v := apply(envelope{Op: "d", Before: madeUp}, "team=4", "tenant=house"); got != nil || (v.Misfit == "") != x.tellsDefaults() {
-			t.Errorf("%v: the delete of another team's row gives %+v, and the misfit %q", x, got, v.Misfit)
+		if got, v := apply(envelope{Op: "d", Before: madeUp}, "team=4", "tenant=house"); got != nil || (v.Unreadable == "") != x.tellsDefaults() {
+			t.Errorf("%v: the delete of another team's row gives %+v, and the misfit %q", x, got, v.Unreadable)
 		}
 		if got, v := apply(envelope{Op: "u", Before: madeUp, After: after}, "tenant=house"); got == nil || got.Op != "u" || got.Before != nil || got.After == nil {
-			t.Errorf("%v: an update gives %+v, and the misfit %q", x, got, v.Misfit)
+			t.Errorf("%v: an update gives %+v, and the misfit %q", x, got, v.Unreadable)
 		}
 	}
 	value := `{"schema":{"fields":[{"fields":[{"field":"born"}]}]},"payload":{"op":"d","before":{"id":7,"born":{"year":1970}}}}`
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"born.year<2000"}})
-	if v := envelopes.apply(f, record.Content{Value: []byte(value)}); v.Passed != nil || v.Misfit != filter.Unproven {
+	if v := envelopes.apply(f, record.Content{Value: []byte(value)}); v.Passed != nil || v.Unreadable != filter.Unproven {
 		t.Errorf("a part of a column: %+v", v)
 	}
 }
@@ -453,14 +453,14 @@ func TestOneRecordCannotMultiplyTheWork(t *testing.T) {
 	for _, id := range []int{1, 3} {
 		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(list("items.old%[1]d", " "))})
 		value := s.encode(id, `{"items":[{"n":""}`+strings.Repeat(`,{"n":"12345678"}`, 100)+`]}`)
-		if v := s.apply(f, record.Content{Value: value}); v.Misfit != bounded.Costly {
-			t.Errorf("renamed fields in schema %d: misfit %q", id, v.Misfit)
+		if v := s.apply(f, record.Content{Value: value}); v.Unreadable != bounded.Costly {
+			t.Errorf("renamed fields in schema %d: misfit %q", id, v.Unreadable)
 		}
 	}
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"team=1"}})
 	value := `{"op":"d","before":{"team":0,` + list(`"c%d":%d`, ",") + `}}`
-	if v := s.apply(f, record.Content{Key: make([]byte, 1<<20), Value: []byte(value)}); v.Misfit != bounded.Costly {
-		t.Errorf("many columns and a long key: misfit %q", v.Misfit)
+	if v := s.apply(f, record.Content{Key: make([]byte, 1<<20), Value: []byte(value)}); v.Unreadable != bounded.Costly {
+		t.Errorf("many columns and a long key: misfit %q", v.Unreadable)
 	}
 }
 
@@ -591,7 +591,7 @@ func TestASecondFilterMakesNoTombstoneOfAnEmptyValue(t *testing.T) {
 	for _, settings := range []*mirrorpb.Filter{{Keep: []string{"id"}}, {Hash: []string{"email"}}} {
 		v := s.apply(filterOf(1, settings), in)
 		if v.Passed == nil || v.Passed.Value == nil {
-			t.Fatalf("%v passes %+v, misfit %q", settings, v.Passed, v.Misfit)
+			t.Fatalf("%v passes %+v, misfit %q", settings, v.Passed, v.Unreadable)
 		}
 		in = *v.Passed
 	}
@@ -608,8 +608,8 @@ func TestHashedFieldsThatSwapTheirNames(t *testing.T) {
 		value := s.encode(len(s), `{"b":{"email":"SECRET","phone":""},"a":{"email":"SECRET","phone":""},"y":"SECRET","x":"SECRET"}`)
 		for hash, misfit := range map[string]string{"x y a.email b.email": "", "x y a.email b.phone": "one field has been both a and b"} {
 			v := s.apply(filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(hash)}), record.Content{Value: value})
-			if got, _, _ := strings.Cut(string(v.Misfit), ":"); got != misfit || (v.Passed != nil && strings.Contains(string(v.Passed.Value), "SECRET")) {
-				t.Errorf("%s, hash %s: misfit %q, passed %q", s[0].Type(), hash, v.Misfit, v.Passed)
+			if got, _, _ := strings.Cut(string(v.Unreadable), ":"); got != misfit || (v.Passed != nil && strings.Contains(string(v.Passed.Value), "SECRET")) {
+				t.Errorf("%s, hash %s: misfit %q, passed %q", s[0].Type(), hash, v.Unreadable, v.Passed)
 			}
 		}
 	}

@@ -141,8 +141,8 @@ func TestAWithheldDeleteIsCountedApartFromOtherMisfits(t *testing.T) {
 			t.Errorf("after %s: %v", step.value, c)
 		}
 	}
-	for last, earlier := range map[field.Misfit]int{"another reason": 2, filter.Unproven: 1, filter.OnlyKey: 1} {
-		if got := rules.LostRows(map[field.Misfit]bool{last: true}, []*mirrorpb.Counts{c}); len(got) != 2 || strings.Count(fmt.Sprint(got), "withheld earlier") != earlier {
+	for last, earlier := range map[field.Unreadable]int{"another reason": 2, filter.Unproven: 1, filter.OnlyKey: 1} {
+		if got := rules.LostRows(map[field.Unreadable]bool{last: true}, []*mirrorpb.Counts{c}); len(got) != 2 || strings.Count(fmt.Sprint(got), "withheld earlier") != earlier {
 			t.Errorf("after the misfit %q: %q", last, got)
 		}
 	}
@@ -213,7 +213,7 @@ func TestAnotherKindOfEventIsNoRenamedMessage(t *testing.T) {
 				r.Reset(record.Content{Value: s.encode(id, value)})
 				v := must(r.Apply(f))
 				if v.Passed == nil {
-					t.Fatalf("%s, %s: %s", kind, value, v.Misfit)
+					t.Fatalf("%s, %s: %s", kind, value, v.Unreadable)
 				}
 				if got := digest.ReplaceAllString(s.decode(id, v.Passed.Value), "#"); got != strings.Replace(value, "SECRET", "#", 1) {
 					t.Errorf("%s, %s: %s", kind, value, got)
@@ -228,7 +228,7 @@ func TestAGuessThatWithholdsRecordsIsNamed(t *testing.T) {
 	s := sourceOf(proto3+`message U { C c = 2; }`+inner, proto3+`message O { M total = 2; C c = 3; }`+inner)
 	const value = `{"total":{"cents":1},"c":{"phone":"1"}}`
 	v := s.apply(filterOf(2, settingsOf("", "*", "c.phone")), record.Content{Value: s.encode(2, value)})
-	if said := s.doubts(t, settingsOf("", "*", "c.phone"), value); v.Misfit == "" || !strings.Contains(said, "may have been renamed") {
-		t.Errorf("the misfit is %q, and status says %s", v.Misfit, said)
+	if said := s.doubts(t, settingsOf("", "*", "c.phone"), value); v.Unreadable == "" || !strings.Contains(said, "may have been renamed") {
+		t.Errorf("the misfit is %q, and status says %s", v.Unreadable, said)
 	}
 }

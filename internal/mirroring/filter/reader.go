@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
-// Schema is a parsed schema, as in package formats. A payload is what follows the tag. The errors are of the type field.Misfit.
+// Schema is a parsed schema, as in package formats. A payload is what follows the tag. The errors are of the type field.Unreadable.
 type Schema interface {
 	Type() string
 	// Vet says why readers might not all decode a payload alike. Find and Select take only what it has accepted. JSON needs none of them.
@@ -36,12 +36,12 @@ type Schemas struct {
 const MaxHeaders = 10_000
 
 const (
-	errHeaders     field.Misfit = "it has more than 10,000 headers"
-	errHeaderTwice field.Misfit = "it has a header twice that the filter must read"
-	errTagged      field.Misfit = "the value names a schema, so it needs the format registry"
-	errNoTag       field.Misfit = "the value names no schema: if it is plain JSON, it needs the format json"
-	errBadHeader   field.Misfit = "its header for the id of a schema has something else"
-	errNoSchema    field.Misfit = "the value names a schema that the source doesn't have"
+	errHeaders     field.Unreadable = "it has more than 10,000 headers"
+	errHeaderTwice field.Unreadable = "it has a header twice that the filter must read"
+	errTagged      field.Unreadable = "the value names a schema, so it needs the format registry"
+	errNoTag       field.Unreadable = "the value names no schema: if it is plain JSON, it needs the format json"
+	errBadHeader   field.Unreadable = "its header for the id of a schema has something else"
+	errNoSchema    field.Unreadable = "the value names a schema that the source doesn't have"
 )
 
 // Reader holds one record at a time. It is not safe for concurrent use.

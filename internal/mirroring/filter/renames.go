@@ -172,7 +172,7 @@ func (h *history) followAliases(hashed map[string]bool) {
 
 // followMessages gives the Protobuf messages of a schema the hashed numbers of earlier messages that it no longer has, if the field there is
 // of the same kind. Records don't have a message's name, so nothing else tells a renamed message from another one. A message gets only names
-// that it has at some number already. Its records would otherwise be misfits, and a guess must not let more pass. The result has all names
+// that it has at some number already. Its records would otherwise be unreadable, and a guess must not let more pass. The result has all names
 // of the schema's fields, and is nil if none is a guess.
 func (h *history) followMessages(tag schema.Tag, s Schema) field.Names {
 	has := map[string]map[string]bool{} // the hashed names, by message

@@ -102,7 +102,7 @@ func TestTheRestOfASchemaPassesWithoutTheDroppedField(t *testing.T) {
 		}
 		v := s.apply(filterOf(id, f), record.Content{Value: s.encode(id, value)})
 		if v.Passed == nil {
-			t.Fatalf("schema %d: %s", id, v.Misfit)
+			t.Fatalf("schema %d: %s", id, v.Unreadable)
 		}
 		if got := s.decode(id, v.Passed.Value); strings.Contains(got, "SECRET") || !strings.Contains(got, `"n":7,"kind":"B","tags":{"k":"v"}`) {
 			t.Errorf("schema %d: %s", id, got)

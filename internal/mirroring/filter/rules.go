@@ -169,7 +169,7 @@ func (r *Rules) addCondition(text string) (err error) {
 	if c.about.Header == "*" {
 		return fmt.Errorf("%s names several headers, and a condition is about one", c.Field)
 	}
-	c.id, c.misfit = c.about.Path.String(), field.Misfit(c.Field+" has another type than its condition expects")
+	c.id, c.misfit = c.about.Path.String(), field.Unreadable(c.Field+" has another type than its condition expects")
 	c.bit = r.watch(watched{kind: inCondition, text: c.Field, path: c.about.Path, numeric: c.Numeric()})
 	r.conditions = append(r.conditions, c)
 	return c.Unambiguous()

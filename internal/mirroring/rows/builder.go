@@ -98,8 +98,8 @@ func (b *Builder) Epoch() int32 { return b.at.epoch }
 // Bytes returns the size of the batches that Take would return.
 func (b *Builder) Bytes() int { return b.bytes }
 
-// HasMisfits reports whether TakeGap would tell of misfits.
-func (b *Builder) HasMisfits() bool { return b.misfits != nil }
+// HasUnreadable reports whether TakeGap would tell of unreadable records.
+func (b *Builder) HasUnreadable() bool { return b.misfits != nil }
 
 // Add examines the answer to a fetch with read_committed, which began at Next or before. It neither changes nor keeps p, so several
 // mirrors can share it. compacted reports that it met offsets whose records the source has removed.

@@ -18,7 +18,7 @@ import (
 // compresses better and faster.
 const siftedBatch = 256 << 10
 
-const unreadable field.Misfit = "its batch is damaged, or has a record of more than 32 MiB"
+const unreadable field.Unreadable = "its batch is damaged, or has a record of more than 32 MiB"
 
 // Sieve is the filter of one mirror at work on one answer. Sift fills it, and the Builder that has made it takes the result.
 type Sieve struct {
@@ -197,8 +197,8 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 		f.room += s.room - before
 	}
 	s.counts = s.filter.Count(s.counts, &verdict)
-	if verdict.Misfit != "" {
-		s.withhold(1, offset, verdict.Misfit)
+	if verdict.Unreadable != "" {
+		s.withhold(1, offset, verdict.Unreadable)
 	}
 	s.compacted = s.compacted || offset > s.at.next
 	s.reach(offset+1, b)
@@ -210,7 +210,7 @@ func (s *Sieve) wants(offset int64) bool { return offset >= s.at.next && !s.stop
 
 func (s *Sieve) reach(next int64, in record.Batch) { s.at = positionIn(in, next, s.kafka) }
 
-func (s *Sieve) withhold(count, last int64, why field.Misfit) {
+func (s *Sieve) withhold(count, last int64, why field.Unreadable) {
 	if s.misfits == nil {
 		s.misfits = &mirrorpb.Misfits{}
 	}

@@ -17,11 +17,11 @@ type filterable interface {
 	Names(yield func(field.Place, string) bool)
 }
 
-const errNotFilterable field.Misfit = "the value's schema is neither Avro nor Protobuf"
+const errNotFilterable field.Unreadable = "the value's schema is neither Avro nor Protobuf"
 
 // misfit replaces an error that may quote the record.
 func misfit(err error) error {
-	if m, ok := errors.AsType[field.Misfit](err); ok {
+	if m, ok := errors.AsType[field.Unreadable](err); ok {
 		return m
 	} else if err != nil {
 		return bounded.Unfit
@@ -29,7 +29,7 @@ func misfit(err error) error {
 	return nil
 }
 
-// Vet says why readers might not all decode a payload alike. Its errors, and those of Find and Select, are of the type field.Misfit.
+// Vet says why readers might not all decode a payload alike. Its errors, and those of Find and Select, are of the type field.Unreadable.
 func (s *Schema) Vet(payload []byte) error {
 	f, ok := s.parsed.(filterable)
 	if !ok {

@@ -209,14 +209,14 @@ func (j filterJudge) finds(t *testing.T, payload []byte, path field.Path, value 
 
 // check returns what passes of any bytes, or nil.
 func (j filterJudge) check(t *testing.T, payload []byte, s *field.Selection) []byte {
-	if isMisfit(t, j.Vet(payload)) {
+	if isUnreadable(t, j.Vet(payload)) {
 		return nil
 	}
 	if line, err := j.ToJSON(payload); err == nil {
 		j.finds(t, payload, nil, tree(line))
 	}
 	out, err := j.Select(nil, payload, s, testHash, nil)
-	if isMisfit(t, err) {
+	if isUnreadable(t, err) {
 		return nil
 	}
 	must(0, j.Vet(out))

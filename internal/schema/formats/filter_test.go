@@ -88,7 +88,7 @@ func TestSelectExamples(t *testing.T) {
 	uuid := hashedText("123e4567-e89b-12d3-a456-426614174000")
 	for _, c := range []struct {
 		kind, text, record string
-		wants              map[string]string // a part of the result or of the misfit
+		wants              map[string]string // a part of the result or of the unreadable record
 	}{
 		{schema.Avro, filteredAvro, avroOrder, map[string]string{
 			"": `{"id":0,"n":0,"mail":null,"uuid":"00000000-0000-0000-0000-000000000000","at":"1970-01-01T00:00:00Z","total":0.00,"state":"OTHER",` +
@@ -171,7 +171,7 @@ func TestVetRefusesWhatReadersMayDecodeDifferently(t *testing.T) {
 		{schema.JSON, `{}`, `{}`, "neither Avro nor Protobuf"},
 	} {
 		err := parsed(t, c.kind, c.text).Vet([]byte(c.payload))
-		if isMisfit(t, err); !strings.Contains(fmt.Sprint(err), c.want) {
+		if isUnreadable(t, err); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s %x: got %v, want %q", c.kind, c.payload, err, c.want)
 		}
 	}
@@ -184,9 +184,9 @@ func wideFields() (text string) {
 	return text
 }
 
-func isMisfit(t *testing.T, err error) bool {
+func isUnreadable(t *testing.T, err error) bool {
 	t.Helper()
-	if _, ok := errors.AsType[field.Misfit](err); err != nil && (!ok || strings.Contains(err.Error(), secret)) {
+	if _, ok := errors.AsType[field.Unreadable](err); err != nil && (!ok || strings.Contains(err.Error(), secret)) {
 		t.Fatalf("%q is no misfit, or quotes the record", err)
 	}
 	return err != nil

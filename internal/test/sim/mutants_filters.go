@@ -35,7 +35,7 @@ var filterMutants = []Mutant{
 	{
 		Name: "count no misfit", Breaks: "owners see each misfit",
 		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).apply", Seeds: 200,
-		Old: "verdict.Misfit != \"\"", New: "verdict.Misfit != \"\" && !$on",
+		Old: "verdict.Unreadable != \"\"", New: "verdict.Unreadable != \"\" && !$on",
 	},
 	{
 		Name: "ignore a condition", Breaks: "I17: only records that meet all conditions pass",
@@ -50,8 +50,8 @@ var filterMutants = []Mutant{
 	{
 		Name: "let a misfit pass", Breaks: "I17: in doubt, nothing passes",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "if !isMisfit {",
-		New: "if $on && isMisfit {\nreturn Verdict{Passed: &r.record, Misfit: misfit}, nil\n}\nif !isMisfit {",
+		Old: "if !isUnreadable {",
+		New: "if $on && isUnreadable {\nreturn Verdict{Passed: &r.record, Unreadable: misfit}, nil\n}\nif !isUnreadable {",
 	},
 	{
 		Name: "let all fields pass", Breaks: "I17: only named fields pass",
@@ -76,13 +76,13 @@ var filterMutants = []Mutant{
 	{
 		Name: "write no tombstone for a record that fails", Breaks: "a compacted mirror loses a key whose record fails a condition",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "if v.Passed = r.tombstone(f);", New: "if $on && v.Misfit == \"\" {\nreturn *v, nil\n}\nif v.Passed = r.tombstone(f);",
+		Old: "if v.Passed = r.tombstone(f);", New: "if $on && v.Unreadable == \"\" {\nreturn *v, nil\n}\nif v.Passed = r.tombstone(f);",
 	},
 	{
 		Name: "write no tombstone for a misfit", Breaks: "a compacted mirror loses a key whose record is a misfit",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "*v = Verdict{Misfit: misfit,",
-		New: "if $on {\nreturn Verdict{Misfit: misfit}, nil\n}\n*v = Verdict{Misfit: misfit,",
+		Old: "*v = Verdict{Unreadable: misfit,",
+		New: "if $on {\nreturn Verdict{Unreadable: misfit}, nil\n}\n*v = Verdict{Unreadable: misfit,",
 	},
 	{
 		Name: "write a tombstone for another's key", Breaks: "I17: a key that fails a condition leaves no trace",

@@ -106,9 +106,9 @@ func (c *cursor) slowness() error {
 		"for long lists in hashed fields, and at the load of the group's agents", c.mirror.owner)
 }
 
-// gapPause returns the time between a cursor's reports of gaps. Misfits shorten it: the mirror's owner may be waiting to see them.
+// gapPause returns the time between a cursor's reports of gaps. Unreadable records shorten it: the mirror's owner may be waiting to see them.
 func (c *cursor) gapPause() time.Duration {
-	if c.mirror.filter == nil || c.pass.builder.HasMisfits() {
+	if c.mirror.filter == nil || c.pass.builder.HasUnreadable() {
 		return c.mirror.freshness
 	}
 	return max(c.mirror.freshness, quietGap)

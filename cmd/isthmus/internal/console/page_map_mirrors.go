@@ -82,8 +82,8 @@ func (v *visit) addMirror(p *topicPage) {
 		return
 	}
 	p.Mirror = new(mirrorRowOf(*m))
-	withheld := where(m.Partitions, func(x mirrortext.Partition) bool { return x.Misfits != nil })
-	slices.SortStableFunc(withheld, func(a, b mirrortext.Partition) int { return b.Misfits.LastAt.Compare(a.Misfits.LastAt) })
+	withheld := where(m.Partitions, func(x mirrortext.Partition) bool { return x.Unreadable != nil })
+	slices.SortStableFunc(withheld, func(a, b mirrortext.Partition) int { return b.Unreadable.LastAt.Compare(a.Unreadable.LastAt) })
 	p.Withheld = top(withheld, partRows, "")
 	p.Refilters = m.State == mirrortext.Following && v.rights.Decides(m.Share) && v.rights.Decides(cmp.Or(m.SourceShare, m.Share))
 }

@@ -32,21 +32,21 @@ type Trial struct {
 
 // Tried is the outcome of a Trial.
 type Tried struct {
-	Records   []TriedRecord `json:"records"`
-	Passed    int64         `json:"passed"`
-	Unmet     int64         `json:"failed_a_condition"`
-	Misfits   int64         `json:"misfits"`
-	Unmatched []Unmatched   `json:"unmatched"`
+	Records    []TriedRecord `json:"records"`
+	Passed     int64         `json:"passed"`
+	Unmet      int64         `json:"failed_a_condition"`
+	Unreadable int64         `json:"misfits"`
+	Unmatched  []Unmatched   `json:"unmatched"`
 }
 
 // TriedRecord is a record before and after a filter.
 type TriedRecord struct {
-	Partition int32  `json:"partition"`
-	Offset    int64  `json:"offset"`
-	Before    Shown  `json:"before"`
-	After     *Shown `json:"after"`              // nil: the mirror gets nothing
-	Withheld  string `json:"withheld,omitempty"` // why. After is then nil, or a tombstone
-	Misfit    bool   `json:"misfit,omitempty"`
+	Partition  int32  `json:"partition"`
+	Offset     int64  `json:"offset"`
+	Before     Shown  `json:"before"`
+	After      *Shown `json:"after"`              // nil: the mirror gets nothing
+	Withheld   string `json:"withheld,omitempty"` // why. After is then nil, or a tombstone
+	Unreadable bool   `json:"misfit,omitempty"`
 }
 
 // Unmatched is a path that none of the records has.
@@ -164,9 +164,9 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 		switch {
 		case err != nil:
 			return err
-		case v.Misfit != "":
-			x.Withheld, x.Misfit = string(v.Misfit), true
-			tried.Misfits++
+		case v.Unreadable != "":
+			x.Withheld, x.Unreadable = string(v.Unreadable), true
+			tried.Unreadable++
 		case v.Unmet != "":
 			x.Withheld = "it doesn't meet " + v.Unmet
 			tried.Unmet++
@@ -181,7 +181,7 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 	return tried.findUnmatched(t.Filter, rules)
 }
 
-// schemas tells a schema that doesn't exist from one that can't be read now. Only the first makes a misfit.
+// schemas tells a schema that doesn't exist from one that can't be read now. Only the first makes an unreadable record.
 func (t Trial) schemas(ctx context.Context, d *decoder) filter.Schemas {
 	k := &known{schemas: map[schema.Tag]*formats.Schema{}}
 	find := func(tag schema.Tag) (filter.Schema, error) {

@@ -1,5 +1,5 @@
 // Package strictjson reads JSON that every parser reads alike, and writes selected fields of it. It refuses a name that an object has
-// twice, also in two spellings. Its errors are of the type field.Misfit.
+// twice, also in two spellings. Its errors are of the type field.Unreadable.
 package strictjson
 
 import (
@@ -19,10 +19,10 @@ const (
 )
 
 const (
-	errSyntax field.Misfit = "the value is not JSON"
-	errUTF8   field.Misfit = "the value is not UTF-8"
-	errTwice  field.Misfit = "an object has a name twice"
-	errLarge  field.Misfit = "the value has more than 200 levels, or more than a million fields"
+	errSyntax field.Unreadable = "the value is not JSON"
+	errUTF8   field.Unreadable = "the value is not UTF-8"
+	errTwice  field.Unreadable = "an object has a name twice"
+	errLarge  field.Unreadable = "the value has more than 200 levels, or more than a million fields"
 )
 
 // Document is one parsed text, of less than 2 GiB. The zero value is ready for Parse, which reuses its memory.
@@ -30,7 +30,7 @@ type Document struct {
 	text  []byte
 	nodes []node // each before those inside it
 	names [][]byte
-	err   field.Misfit
+	err   field.Unreadable
 
 	decoded map[int32][]byte // the names that have escapes, by where they start
 }
@@ -58,7 +58,7 @@ func (d *Document) Parse(text []byte) error {
 // The following methods take a position in the text, and return the one after what they have read, or failed.
 const failed = -1
 
-func (d *Document) fail(why field.Misfit) int {
+func (d *Document) fail(why field.Unreadable) int {
 	d.err = why
 	return failed
 }

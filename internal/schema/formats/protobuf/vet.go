@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	errUnknown   field.Misfit = "the value has a field or extension that its schema doesn't know"
-	errSymbol    field.Misfit = "the value has a number that its closed enum doesn't know"
-	errTwice     field.Misfit = "the value has a field twice that is not repeated, or two fields of one oneof"
-	errAmbiguous field.Misfit = "the value's message is declared beside a map or a group, where clients count positions in different ways"
+	errUnknown   field.Unreadable = "the value has a field or extension that its schema doesn't know"
+	errSymbol    field.Unreadable = "the value has a number that its closed enum doesn't know"
+	errTwice     field.Unreadable = "the value has a field twice that is not repeated, or two fields of one oneof"
+	errAmbiguous field.Unreadable = "the value's message is declared beside a map or a group, where clients count positions in different ways"
 )
 
 // Vet is Check, and also refuses what readers merge, overwrite or pass on unseen.

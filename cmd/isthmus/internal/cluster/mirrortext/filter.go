@@ -155,11 +155,11 @@ func (c *Counts) String() string {
 // NothingPassed returns a warning if a filter has seen records and withheld them all, because that is how a typo in a condition shows.
 func (m Mirror) NothingPassed() string {
 	c := cmp.Or(m.Counts, &Counts{})
-	if c.Passed > 0 || c.Failed+c.Lacking+m.Misfits == 0 || m.State != Following {
+	if c.Passed > 0 || c.Failed+c.Lacking+m.Unreadable == 0 || m.State != Following {
 		return ""
 	}
 	var causes []string
-	for i, n := range []int64{c.Failed, c.Lacking, m.Misfits} {
+	for i, n := range []int64{c.Failed, c.Lacking, m.Unreadable} {
 		if n > 0 {
 			causes = append(causes, humanize.Comma(n)+[]string{" failed a condition", " lacked the field of a condition", " couldn't be evaluated"}[i])
 		}
@@ -177,17 +177,17 @@ func (m Mirror) NothingPassed() string {
 		m.Topic, strings.Join(causes, ", "), check, remedy)
 }
 
-// Misfits are the records of a partition that a filter has withheld, because it couldn't judge them.
-type Misfits struct {
+// Unreadable describes the records of a partition that a filter has withheld, because it couldn't judge them.
+type Unreadable struct {
 	Count      int64     `json:"count"`
 	LastOffset int64     `json:"last_offset"`
 	LastReason string    `json:"last_reason"`
 	LastAt     time.Time `json:"last_at,omitzero"`
 }
 
-func misfitsOf(m *mirrorpb.Misfits) *Misfits {
+func unreadableOf(m *mirrorpb.Misfits) *Unreadable {
 	if m.GetCount() == 0 {
 		return nil
 	}
-	return &Misfits{m.GetCount(), m.GetLastOffset(), m.GetLastReason(), timeOf(m.GetLastAt())}
+	return &Unreadable{m.GetCount(), m.GetLastOffset(), m.GetLastReason(), timeOf(m.GetLastAt())}
 }

@@ -50,7 +50,7 @@ type Mirror struct {
 	Missed     int64  `json:"missed"`
 	Late       int64  `json:"late"`
 	Recreated  int64  `json:"recreated,omitempty"` // offsets of a new topic with the name of a promoted mirror's source
-	Misfits    int64  `json:"misfits,omitempty"`   // records that the filter has withheld, because it couldn't judge them
+	Unreadable int64  `json:"misfits,omitempty"`   // records that the filter has withheld, because it couldn't judge them
 	Bytes      int64  `json:"bytes"`
 
 	FailedOver     bool     `json:"failed_over,omitempty"`            // it was promoted without its source
@@ -86,7 +86,7 @@ type Partition struct {
 	Resumed   int64  `json:"resumed,omitempty"`   // after a failover: the first offset for new records. Those from Next on have none
 	CopyLate  string `json:"copy_late,omitempty"` // the command that copies the late records
 
-	Misfits *Misfits `json:"misfits,omitempty"`
+	Unreadable *Unreadable `json:"misfits,omitempty"`
 }
 
 // Of describes a mirror.
@@ -100,7 +100,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
 		Paused: s.GetPaused(), Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
-		Filter: FilterOf(pb.GetSettings().GetFilter()).WithOlder(s.GetOlder()), Misfits: s.GetMisfits(), SchemaProblem: s.GetSchemaProblem(),
+		Filter: FilterOf(pb.GetSettings().GetFilter()).WithOlder(s.GetOlder()), Unreadable: s.GetMisfits(), SchemaProblem: s.GetSchemaProblem(),
 		Counts: countsOf(s.GetCounts()), WithholdsDeletes: s.GetWithholdsDeletes(), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
 		FailedOver: pb.GetFailedOver(), AnsweredMsAgo: s.AnsweredMsAgo, WidestGap: s.GetWidestGap(), BeyondGap: s.GetBeyondGap(),
 		SourceMoves: s.GetSourceMoves(), MissingSchemas: s.GetMissingSchemas(),
@@ -109,7 +109,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		at := x.GetPosition()
 		p := Partition{
 			Index: at.GetIndex(), Start: x.GetStart(), End: x.GetEnd(), Next: at.GetNext(), SourceEnd: x.SourceEnd,
-			LagMs: x.GetLagMs(), Missed: at.GetMissed(), Late: at.GetLate(), Resumed: at.GetResumed(), Misfits: misfitsOf(at.GetMisfits()),
+			LagMs: x.GetLagMs(), Missed: at.GetMissed(), Late: at.GetLate(), Resumed: at.GetResumed(), Unreadable: unreadableOf(at.GetMisfits()),
 		}
 		if p.Late > 0 && m.Source != "" {
 			p.CopyLate = fmt.Sprintf("isthmus consume %s --brokers KAFKA:9092 --partition %d --from %d --until %d --raw --output json | isthmus produce %s --format json",

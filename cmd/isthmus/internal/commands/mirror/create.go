@@ -147,8 +147,8 @@ func checkStopped(all []mirrortext.Mirror) (err error) {
 func printCreated(w io.Writer, all []mirrortext.Mirror) {
 	for _, m := range all {
 		fmt.Fprintf(w, "%s: %s\n", m.Topic, printable.Line(m.Progress()))
-		if m.Misfits > 0 {
-			fmt.Fprintf(w, "  its filter has withheld %s (isthmus mirror describe %s says why)\n", words.CountOf(m.Misfits, "unreadable record"), m.Topic)
+		if m.Unreadable > 0 {
+			fmt.Fprintf(w, "  its filter has withheld %s (isthmus mirror describe %s says why)\n", words.CountOf(m.Unreadable, "unreadable record"), m.Topic)
 		}
 	}
 	m := all[0]

@@ -96,7 +96,7 @@ func printTried(o *cli.Operator, x triedSource) {
 	fmt.Fprintf(o.Out, "filter of %s: %s\n", x.Source, printable.Line(x.Filter.String()))
 	for _, r := range x.Records {
 		fmt.Fprintf(o.Out, "\npartition %d, offset %d\n  before    %s\n", r.Partition, r.Offset, r.Before)
-		if r.Misfit {
+		if r.Unreadable {
 			r.Withheld = "unreadable: " + r.Withheld
 		}
 		if r.Withheld != "" {
@@ -107,5 +107,5 @@ func printTried(o *cli.Operator, x triedSource) {
 		}
 	}
 	fmt.Fprintf(o.Out, "\n%s: %d passed, %d failed a condition, %s unreadable\n",
-		words.CountOf(int64(len(x.Records)), "record"), x.Passed, x.Unmet, humanize.Comma(x.Misfits))
+		words.CountOf(int64(len(x.Records)), "record"), x.Passed, x.Unmet, humanize.Comma(x.Unreadable))
 }

@@ -39,16 +39,16 @@ func newList() *cobra.Command {
 		}
 		var rows [][]any
 		heading := "MIRROR\tSHARE\tSOURCE\tGROUP\tSTATE\tLAG\tPROGRESS"
-		filters := slices.ContainsFunc(all, func(m mirrortext.Mirror) bool { return m.Filter != nil || m.Misfits > 0 })
+		filters := slices.ContainsFunc(all, func(m mirrortext.Mirror) bool { return m.Filter != nil || m.Unreadable > 0 })
 		if filters {
 			heading += "\tUNREADABLE\tGETS"
 		}
 		for _, m := range all {
 			row := []any{m.Topic, m.Share, words.OrDash(m.Source), words.OrDash(m.Group), m.Stage(), m.Lag(), m.Progress()}
-			if filters && m.Group == "" { // a reader isn't told of misfits
+			if filters && m.Group == "" { // a reader isn't told of unreadable records
 				row = append(row, "-", m.Filter)
 			} else if filters {
-				row = append(row, m.Misfits, m.Filter)
+				row = append(row, m.Unreadable, m.Filter)
 			}
 			rows = append(rows, row)
 		}
@@ -133,8 +133,8 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if m.NewFields != "" {
 		rows = append(rows, []any{"warning", m.NewFields})
 	}
-	if m.Misfits > 0 || (m.Filter != nil && m.Group != "") {
-		rows = append(rows, []any{"withheld", words.CountOf(m.Misfits, "unreadable record") + ", which the filter couldn't evaluate"})
+	if m.Unreadable > 0 || (m.Filter != nil && m.Group != "") {
+		rows = append(rows, []any{"withheld", words.CountOf(m.Unreadable, "unreadable record") + ", which the filter couldn't evaluate"})
 	}
 	if m.Missed > 0 {
 		rows = append(rows, []any{"missed", words.CountOf(m.Missed, "offset") + " of the source"})
@@ -143,7 +143,7 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if err := o.Print(m, "", rows); err != nil || o.JSON {
 		return err
 	}
-	if err := printMisfits(o, m); err != nil {
+	if err := printUnreadable(o, m); err != nil {
 		return err
 	}
 	var late []string
@@ -217,10 +217,10 @@ func gapOf(p mirrortext.Partition) string {
 	return fmt.Sprintf("%d-%d", p.Next, p.Resumed-1)
 }
 
-func printMisfits(o *cli.Operator, m mirrortext.Mirror) error {
+func printUnreadable(o *cli.Operator, m mirrortext.Mirror) error {
 	var rows [][]any
 	for _, p := range m.Partitions {
-		if x := p.Misfits; x != nil {
+		if x := p.Unreadable; x != nil {
 			rows = append(rows, []any{p.Index, x.Count, x.LastOffset, words.TimeOrDash(x.LastAt), x.LastReason})
 		}
 	}

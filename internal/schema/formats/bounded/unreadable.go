@@ -4,10 +4,10 @@ import "github.com/isthmusdata/isthmus/internal/field"
 
 // Why a filter withholds a record of Avro or Protobuf. Other errors may quote the record, so they all become Unfit.
 const (
-	Unfit    field.Misfit = "the value doesn't fit its schema, or is too complex to check"
-	Costly   field.Misfit = "the value takes too many steps to filter"
-	keyTwice field.Misfit = "a map in the value has a key twice"
-	manyKeys field.Misfit = "the maps in the value have more than 1,048,576 keys"
+	Unfit    field.Unreadable = "the value doesn't fit its schema, or is too complex to check"
+	Costly   field.Unreadable = "the value takes too many steps to filter"
+	keyTwice field.Unreadable = "a map in the value has a key twice"
+	manyKeys field.Unreadable = "the maps in the value have more than 1,048,576 keys"
 )
 
 // Narrow is what a number of 32 bits is called where it was to be hashed.
