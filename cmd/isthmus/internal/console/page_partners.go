@@ -69,7 +69,7 @@ func (r termRow) Passes() string {
 
 // Older returns the warning that the mirror has records from before its filter was narrowed, or "".
 func (r termRow) Older() string {
-	if r.Void || r.Mirror == nil || r.Mirror.Filter == nil || r.Mirror.Filter.Older == "" {
+	if r.Bypassed || r.Mirror == nil || r.Mirror.Filter == nil || r.Mirror.Filter.Older == "" {
 		return ""
 	}
 	gets := r.Gets()
@@ -77,7 +77,7 @@ func (r termRow) Older() string {
 }
 
 func (r termRow) level() mesh.Level {
-	if !r.Ended && (r.Void || r.Ending || r.Older() != "") {
+	if !r.Ended && (r.Bypassed || r.Ending || r.Older() != "") {
 		return max(r.StateLevel, mesh.Warning)
 	}
 	return r.StateLevel

@@ -169,7 +169,7 @@ func TestAnOwnerLearnsOfReadersInOtherShares(t *testing.T) {
 	s.has("member", "/access", "!Copies in other shares")
 }
 
-func TestARowSaysThatAFilterIsVoid(t *testing.T) {
+func TestARowSaysThatAFilterIsBypassed(t *testing.T) {
 	s, w := newShop(t)
 	w.giveCopy("acme", "orders", acmesFilter())
 	w.giveCopy("ads", "orders", nil)

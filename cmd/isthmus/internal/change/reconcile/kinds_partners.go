@@ -241,7 +241,7 @@ func (x *partnerTopic) check(*Plan, *Change) error {
 // isUnsettled reports whether the planner must look at a topic whose fields agree with the cluster.
 func (x *partnerTopic) isUnsettled(p *Plan) bool {
 	first, has := x.terms[0], p.partners.view.Accounts[x.group]
-	showsMore := first.Void || (x.Filter != nil && first.Mirror.Filter != nil && first.Mirror.Filter.Older == mirrortext.OlderPresent)
+	showsMore := first.Bypassed || (x.Filter != nil && first.Mirror.Filter != nil && first.Mirror.Filter.Older == mirrortext.OlderPresent)
 	twoWays := slices.ContainsFunc(x.terms, func(t partners.Topic) bool { return !t.Ended && t.Grant.Topic != first.Grant.Topic })
 	otherAccount := x.account.ID != "" && x.account.ID != has.ID && (has.ID != "" || !p.partners.bound[x.group])
 	otherAgents := planner.LacksBinding(p.partners.view, x.group, p.partners.guests[x.group])

@@ -172,7 +172,7 @@ func (e partnersExport) whyPlainMirror(x *partnerTopic, parts map[id]bool) strin
 		return "its mirror " + m.Topic + " has stopped, or the grants to copy it expire"
 	case m.RetentionMs != 0 || m.FreshnessMs != mirroring.DefaultFreshness.Milliseconds():
 		return "its mirror " + m.Topic + " has a retention or freshness of its own"
-	case x.terms[0].Void || (m.Filter != nil && m.Filter.Older != ""):
+	case x.terms[0].Bypassed || (m.Filter != nil && m.Filter.Older != ""):
 		return "it can get more of " + x.name + " than the filter says"
 	}
 	for _, i := range e.inShare[id{shareKind, m.Share}] {

@@ -83,7 +83,7 @@ func (r *Report) partnerRows(all []partners.Terms) (rows []partnerRow) {
 			}
 			row.now, row.urgent = r.stateOf(t, x)
 			endsSoon := slices.ContainsFunc(r.Reminders.Ends, func(e client.GrantEnd) bool { return e.Grant.Name == x.Grant.Name })
-			row.urgent = row.urgent || x.Void || endsSoon
+			row.urgent = row.urgent || x.Bypassed || endsSoon
 			rows = append(rows, row)
 		}
 		for _, w := range t.OpenRoles {

@@ -41,8 +41,8 @@ type Topic struct {
 	Grant  client.AccessGrant `json:"grant"`
 	Ended  bool               `json:"ended,omitempty"`
 	Mirror *mirrortext.Mirror `json:"mirror,omitempty"` // that the grant is for
-	// Void means that the group gets the whole topic in another way, although its mirror has a filter.
-	Void     bool   `json:"void_filter,omitempty"`
+	// Bypassed means that the group gets the whole topic in another way, although its mirror has a filter.
+	Bypassed bool   `json:"void_filter,omitempty"`
 	Obstacle string `json:"obstacle,omitempty"` // see reach.Closed
 }
 
@@ -155,7 +155,7 @@ func (f Facts) topicOf(g client.AccessGrant) Topic {
 	}
 	if x.Mirror = &m; x.IsCopy() {
 		x.Name, x.Share = m.Source, m.SourceShare
-		x.Void = m.Filter != nil && slices.ContainsFunc(f.UnfilteredWays(g.Group, x.Share, x.Name), func(w reach.Way) bool { return w.Obstacle != reach.Closed })
+		x.Bypassed = m.Filter != nil && slices.ContainsFunc(f.UnfilteredWays(g.Group, x.Share, x.Name), func(w reach.Way) bool { return w.Obstacle != reach.Closed })
 	}
 	return x
 }

@@ -41,7 +41,7 @@ func (x Topic) Gets() string {
 	switch {
 	case x.Grant.Access == controlpb.RoleProduce:
 		return "-"
-	case x.Void:
+	case x.Bypassed:
 		return "everything, despite the filter"
 	case x.Mirror == nil:
 		return "everything"

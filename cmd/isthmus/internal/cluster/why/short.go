@@ -42,7 +42,7 @@ func (in *inquiry) short(a Answer, cause Check, granted bool) []overview.Remark 
 	if a.Result == No {
 		all[0].Mark = overview.MarkNo
 	} else {
-		all = slices.Concat(all, in.voidFilter(), in.Report.HoldsBack(in.Group, in.Access, in.Topic))
+		all = slices.Concat(all, in.bypassedFilter(), in.Report.HoldsBack(in.Group, in.Access, in.Topic))
 	}
 	if !granted {
 		all = append(all, in.otherWays(a.Reach, cause.mirror)...)
@@ -79,10 +79,10 @@ func (in *inquiry) givenTerms() (text string) {
 	return text
 }
 
-// voidFilter says if the group gets all of the source, although it reads a filtered copy.
-func (in *inquiry) voidFilter() []overview.Remark {
+// bypassedFilter says if the group gets all of the source, although it reads a filtered copy.
+func (in *inquiry) bypassedFilter() []overview.Remark {
 	for _, x := range partners.Of(in.adviser().Facts, in.Group).Topics {
-		if x.Void && x.Mirror.Topic == in.Topic {
+		if x.Bypassed && x.Mirror.Topic == in.Topic {
 			text := fmt.Sprintf("It can bypass the filter: it gets all of %s in another way.", x.Name)
 			return []overview.Remark{{Mark: overview.MarkCaution, Text: text, Step: overview.Step{Command: command("access %s --group %s", x.Name, in.Group)}}}
 		}
