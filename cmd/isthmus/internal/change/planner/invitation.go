@@ -188,7 +188,7 @@ func (p *Plan) invite() error {
 	if result.Role = role.ARN; plan.Waits {
 		result.Missing = plan.Note
 	}
-	p.Result.Line, p.Result.Invitation, p.Result.Bucket, p.seen[g.Name] = line, invited, draft.Bucket, g
+	p.Result.Code, p.Result.Invitation, p.Result.Bucket, p.seen[g.Name] = line, invited, draft.Bucket, g
 	p.Result.Role = mirrors.Role{Share: g.Share, Group: g.Group, Access: g.Access, BucketRoleResult: result}
 	return nil
 }

@@ -79,7 +79,7 @@ type Result struct {
 	Grants     []client.AccessGrant   // for the wish's topics, in their order
 	Role       mirrors.Role           // the partner's
 	Invitation client.Invitation      // zero: there is no new one
-	Line       invite.Line            // for a guest, only the route to the control plane
+	Code       invite.Code            // for a guest, only the route to the control plane
 	Bucket     client.BucketRoleFacts // of that invitation
 }
 

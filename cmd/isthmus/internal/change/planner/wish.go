@@ -43,7 +43,7 @@ type Wish struct {
 	// OnServers is for a group whose agents will join with codes, in place of Account and Invite. The caller makes the codes.
 	OnServers bool
 	// Route says how the account reaches the control plane.
-	Route func(*invite.Draft) (invite.Line, error)
+	Route func(*invite.Draft) (invite.Code, error)
 	// Give, if set, gives the grant for a mirror instead of the planner.
 	Give func(client.AccessGrant) error
 }

@@ -28,7 +28,7 @@ type Partner struct {
 	Difference     []string       `json:"-"` // for people
 
 	// Apply sets these.
-	Line    string `json:"line,omitempty"`    // for isthmus join
+	Code    string `json:"line,omitempty"`    // for isthmus join
 	Command string `json:"command,omitempty"` // that writes the settings of an invited guest
 	Printed string `json:"printed,omitempty"` // commands for roles, which somebody must still run
 

@@ -115,12 +115,12 @@ func (x *Partner) show(o *cli.Operator, plan *planner.Plan) error {
 		x.showGuest(o, r.Invitation.Guest, plan.Before.Guest == "")
 		return nil
 	}
-	x.Line = r.Line.String()
+	x.Code = r.Code.String()
 	if o.JSON {
 		return nil
 	}
 	fmt.Fprintf(o.Out, "\nThe invitation code for %s:\n", x.wish.Group)
-	return planner.PrintLine(o, o.Out, r)
+	return planner.PrintCode(o, o.Out, r)
 }
 
 // missingServers returns the commands that make the codes for the files' servers that have not joined. A code is a secret, and pipelines

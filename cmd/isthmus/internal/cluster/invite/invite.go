@@ -1,4 +1,4 @@
-// Package invite has what the command line and the console say about invitations: what one opens and creates, the line for the other
+// Package invite has what the command line and the console say about invitations: what one opens and creates, the code for the other
 // account, and how far that account has come. It reads nothing from this machine.
 package invite
 
@@ -99,7 +99,7 @@ func (d *Draft) Cautions() (all []string) {
 
 // Route returns how the other account finds the control plane. own is how the caller does, and may be empty. Its addresses count unless they
 // work only on the caller's machine.
-func (d *Draft) Route(own Line) Line {
+func (d *Draft) Route(own Code) Code {
 	remote := slices.DeleteFunc(slices.Clone(own.Addresses), IsLocal)
 	switch {
 	case len(remote) > 0:
@@ -120,11 +120,11 @@ func IsLocal(address string) bool {
 }
 
 // Create makes the invitation, and returns the route with its secret. The share gets role, unless its Group is empty.
-func (d *Draft) Create(ctx context.Context, c *client.Client, route Line, role client.ShareRole) (Line, client.Invitation, error) {
+func (d *Draft) Create(ctx context.Context, c *client.Client, route Code, role client.ShareRole) (Code, client.Invitation, error) {
 	if p := play.Current(); p != nil && d.request.Guest == nil {
 		a, err := p.Named(d.request.Account.ID)
 		if err != nil {
-			return Line{}, client.Invitation{}, err
+			return Code{}, client.Invitation{}, err
 		}
 		route.Plays = a.Name
 	} else if d.request.Account.Cloud == client.CloudAWS {
@@ -132,7 +132,7 @@ func (d *Draft) Create(ctx context.Context, c *client.Client, route Line, role c
 	}
 	route.Secret = make([]byte, secretSize)
 	if _, err := rand.Read(route.Secret); err != nil {
-		return Line{}, client.Invitation{}, fmt.Errorf("create a secret: %w", err)
+		return Code{}, client.Invitation{}, fmt.Errorf("create a secret: %w", err)
 	}
 	hash := sha256.Sum256(route.Secret)
 	r := d.request

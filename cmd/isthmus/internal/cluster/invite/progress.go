@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Settled returns invitations in which those are ready whose groups have the access without running the line. The control plane only
+// Settled returns invitations in which those are ready whose groups have the access without running the code. The control plane only
 // knows whether somebody has run it.
 func Settled(all []client.Invitation, known *reach.Map) []client.Invitation {
 	all = slices.Clone(all)
@@ -84,7 +84,7 @@ func Progress(i client.Invitation) (text, command string) {
 	return string(i.Stage), ""
 }
 
-// again returns the command that prints a new line, and changes no terms. Its names are valid ones, so they need no quotes.
+// again returns the command that prints a new code, and changes no terms. Its names are valid ones, so they need no quotes.
 func again(i client.Invitation) string {
 	return fmt.Sprintf("isthmus invite create %s --account %s", i.Grant.Group, i.Account.ID)
 }

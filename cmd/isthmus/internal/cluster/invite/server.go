@@ -14,18 +14,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
-// Server is the part of a line that admits one agent on a plain server. The line's secret is then a join token.
+// Server is the part of a code that admits one agent on a plain server. The code's secret is then a join token.
 type Server struct {
 	Group   string   `json:"g"`
 	Roles   []string `json:"r"`
 	Address string   `json:"h"` // HOST:PORT for Kafka clients
 }
 
-// IsLine reports whether a text is meant to have a line, which may still be damaged.
-func IsLine(text string) bool { return strings.Contains(strings.ToLower(text), prefix) }
+// IsCode reports whether a text is meant to have a code, which may still be damaged.
+func IsCode(text string) bool { return strings.Contains(strings.ToLower(text), prefix) }
 
-// Token returns the join token of a server's line.
-func (l Line) Token() []byte { return hex.AppendEncode(nil, l.Secret) }
+// Token returns the join token of a server's code.
+func (l Code) Token() []byte { return hex.AppendEncode(nil, l.Secret) }
 
 // ParseServer reads HOST or HOST:PORT, and returns HOST:PORT.
 func ParseServer(text string) (string, error) {
@@ -43,15 +43,15 @@ func ParseServer(text string) (string, error) {
 }
 
 // AdmitServer stores a join token for one server, and returns the route with its secret. t has all but the hash and the host.
-func AdmitServer(ctx context.Context, c *client.Client, route Line, address string, t client.JoinToken) (_ Line, err error) {
+func AdmitServer(ctx context.Context, c *client.Client, route Code, address string, t client.JoinToken) (_ Code, err error) {
 	route.Server, route.Secret = &Server{Group: t.Group, Roles: t.Roles, Address: address}, make([]byte, secretSize)
 	if _, err := rand.Read(route.Secret); err != nil {
-		return Line{}, fmt.Errorf("create a secret: %w", err)
+		return Code{}, fmt.Errorf("create a secret: %w", err)
 	}
 	hash := sha256.Sum256(route.Token())
 	t.Hash = hash[:]
 	if t.Host, _, err = net.SplitHostPort(address); err != nil {
-		return Line{}, err
+		return Code{}, err
 	}
 	return route, c.PutJoinToken(ctx, t)
 }

@@ -14,7 +14,7 @@ import (
 // useCode sets the options that the code of isthmus invite create --server stands for, unless the user has set them. It leaves a
 // playground's token alone.
 func useCode(flags *pflag.FlagSet, c *agent.Config) error {
-	if !invite.IsLine(c.Join) {
+	if !invite.IsCode(c.Join) {
 		return nil
 	}
 	line, err := invite.Parse([]byte(c.Join))

@@ -82,7 +82,7 @@ func agentOptions(l login.Config, ca string, bucket client.BucketRoleFacts, role
 }
 
 // writeAuthority writes the line's certificate authority beside an agent's options. It returns the path, or "" if the line has none.
-func writeAuthority(beside string, line invite.Line) (string, error) {
+func writeAuthority(beside string, line invite.Code) (string, error) {
 	if line.Authority == "" {
 		return "", nil
 	}

@@ -37,11 +37,11 @@ func printInvited(o *cli.Operator, lineTo io.Writer, p *planner.Plan) error {
 	}
 	switch {
 	case o.JSON && r.Invitation.Name != "":
-		return o.Print(invited{r.Invitation, r.Line.String(), moreGrants(r), r.Made, dialogue.ReportOf(p)}, "", nil)
+		return o.Print(invited{r.Invitation, r.Code.String(), moreGrants(r), r.Made, dialogue.ReportOf(p)}, "", nil)
 	case o.JSON:
 		return o.Print(dialogue.ReportOf(p), "", nil)
 	case r.Invitation.Name != "":
-		return planner.PrintLine(o, lineTo, r)
+		return planner.PrintCode(o, lineTo, r)
 	case p.LacksInvitation():
 		fmt.Fprintf(o.Err, "%s has its grants, but can't use them until it has joined. This invites it:\n  %s\n", group,
 			play.Advice("isthmus invite create "+group+" --account "+p.After.Account.ID))

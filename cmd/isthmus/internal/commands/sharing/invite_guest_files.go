@@ -104,14 +104,14 @@ func (f guestFiles) remove() error {
 
 // writeAgentsFile writes the options of a guest's agents, apart from their certificates.
 func (h *hosting) writeAgentsFile(r planner.Result) error {
-	if err := checkOptionsFile(h.agentsFile, h.group, &r.Line.Pin); err != nil {
+	if err := checkOptionsFile(h.agentsFile, h.group, &r.Code.Pin); err != nil {
 		return err
 	}
-	ca, err := writeAuthority(h.agentsFile, r.Line)
+	ca, err := writeAuthority(h.agentsFile, r.Code)
 	if err != nil {
 		return err
 	}
-	l := login.Config{Addresses: r.Line.Addresses, Pin: r.Line.Pin, Method: r.Bucket.Agents[0].Method, Audience: r.Bucket.AzureAudience}
+	l := login.Config{Addresses: r.Code.Addresses, Pin: r.Code.Pin, Method: r.Bucket.Agents[0].Method, Audience: r.Bucket.AzureAudience}
 	if region := h.O.Flags().Lookup("login-region"); region != nil && l.Method == bindings.MethodSigV4 {
 		l.Region = cli.FlagValue(region)
 	}

@@ -142,7 +142,7 @@ func tokenFor(w client.AccessConfig, group string) client.JoinToken {
 	return t
 }
 
-func printCodes(o *cli.Operator, to io.Writer, route invite.Line, all []admitted) error {
+func printCodes(o *cli.Operator, to io.Writer, route invite.Code, all []admitted) error {
 	for _, s := range all {
 		fmt.Fprintf(o.Err, "Run this on %s:\n", strings.TrimSuffix(s.Address, ":9092"))
 		if _, err := fmt.Fprintf(to, "    isthmus agent --join %s --state ./agent\n", s.Code); err != nil {

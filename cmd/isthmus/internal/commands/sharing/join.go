@@ -40,7 +40,7 @@ type joining struct {
 	o     *cli.Operator
 	to    io.Writer // of say: the person until the answer, and then the result
 	log   *slog.Logger
-	line  invite.Line
+	line  invite.Code
 	offer client.Offer
 	// person is how the caller logs in, and agents is how the group's agents do. At Google and Azure they are the same.
 	person, agents login.Config

@@ -19,14 +19,14 @@ import (
 )
 
 // readInvitation takes the line from the arguments, or from standard input.
-func (j *joining) readInvitation(args []string) (invite.Line, error) {
+func (j *joining) readInvitation(args []string) (invite.Code, error) {
 	if len(args) > 0 && !slices.Equal(args, []string{"-"}) {
 		return invite.Parse([]byte(strings.Join(args, " ")))
 	}
 	if !cli.IsTerminal(j.cmd.InOrStdin()) {
 		text, err := io.ReadAll(io.LimitReader(j.cmd.InOrStdin(), invite.MaxText+1))
 		if err != nil {
-			return invite.Line{}, fmt.Errorf("read the invitation: %w", err)
+			return invite.Code{}, fmt.Errorf("read the invitation: %w", err)
 		}
 		cli.AnswerOnTerminal(j.cmd)
 		return invite.Parse(text)

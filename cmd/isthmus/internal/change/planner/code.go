@@ -17,11 +17,11 @@ import (
 )
 
 // Route returns a Wish's function that says how the other account finds and recognises the control plane. addresses may be empty.
-func Route(o *cli.Operator, addresses []string) func(*invite.Draft) (invite.Line, error) {
-	return func(draft *invite.Draft) (invite.Line, error) { return routeOf(o, addresses, draft) }
+func Route(o *cli.Operator, addresses []string) func(*invite.Draft) (invite.Code, error) {
+	return func(draft *invite.Draft) (invite.Code, error) { return routeOf(o, addresses, draft) }
 }
 
-func routeOf(o *cli.Operator, addresses []string, draft *invite.Draft) (own invite.Line, err error) {
+func routeOf(o *cli.Operator, addresses []string, draft *invite.Draft) (own invite.Code, err error) {
 	if flags := o.Flags(); cli.ConsoleClient(o.Life) == nil {
 		if own.Addresses, err = flags.GetStringSlice("control"); err != nil {
 			return own, err
@@ -54,9 +54,9 @@ func readAuthority(path string) (string, error) {
 	return invite.Certificates(raw), err
 }
 
-// PrintLine writes a new invitation's line to lineTo, and tells the owner what to do with it.
-func PrintLine(o *cli.Operator, lineTo io.Writer, r Result) error {
-	i, line := r.Invitation, r.Line
+// PrintCode writes a new invitation's code to lineTo, and tells the owner what to do with it.
+func PrintCode(o *cli.Operator, lineTo io.Writer, r Result) error {
+	i, line := r.Invitation, r.Code
 	if _, err := fmt.Fprintf(lineTo, "    %s\n", play.As(line.Plays, "isthmus join "+line.String())); err != nil {
 		return fmt.Errorf("invitation %s exists, but its code was not written, so run the command again: %w", i.Name, err)
 	}

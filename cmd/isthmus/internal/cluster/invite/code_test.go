@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 )
 
-var sample = Line{Addresses: []string{"control.example.com:7400"}, Pin: "sha256:" + strings.Repeat("ab", 32), Secret: []byte("0123456789\xfb\xef\xbe\xff\xff\xff")}
+var sample = Code{Addresses: []string{"control.example.com:7400"}, Pin: "sha256:" + strings.Repeat("ab", 32), Secret: []byte("0123456789\xfb\xef\xbe\xff\xff\xff")}
 
 func wrapped(text, between string) string {
 	return text[:9] + between + text[9:72] + between + text[72:len(text)-3] + between + text[len(text)-3:]
