@@ -37,7 +37,7 @@ package control
 //	   Each join token gives a binding of its own, and a copied certificate is noticed.
 //	   Workers check that segments are stored, and an operator can skip the offsets of missing ones.
 //	8  Kafka clients may log in as users, and have ACLs and quotas.
-//	   People may have the rights view, own and member. There are a catalogue, invitations, requests and reviews.
+//	   People may have the rights view, own and member. There are listings, invitations, requests and reviews.
 //	   Offsets of a consumer group stay for 30 days after its agent group's grant has ended.
 //	   The audit keeps logins apart from other events until they are archived.
 //	9  Topics may have tables.

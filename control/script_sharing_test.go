@@ -26,7 +26,7 @@ import (
 //	kept      GROUP                       prints for which topics a consumer group has offsets
 func (w *script) sharingSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{
-		"describe": w.describeListing, "search": w.searchCatalogue, "ask": w.askAccess, "approve": w.approveAccess, "refuse": w.closeAccess,
+		"describe": w.describeListing, "search": w.searchListings, "ask": w.askAccess, "approve": w.approveAccess, "refuse": w.closeAccess,
 		"withdraw": w.closeAccess, "requests": w.showRequests, "use": w.useTopic, "proof": w.reportProof, "remind": w.showReminders,
 		"notify": w.sendNotices, "decide": w.decideGrants, "review": w.showReviews, "keep": w.keepOffset, "kept": w.showKept,
 	}
@@ -83,7 +83,7 @@ func (w *script) describeListing(a *args) string {
 	return w.changeSharing(a, &controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_SetListing{SetListing: c}})
 }
 
-func (w *script) searchCatalogue(a *args) string {
+func (w *script) searchListings(a *args) string {
 	page := w.s.Find(w.viewer(a), &controlpb.FindRequest{
 		Words: strings.Join(a.words, " "), Kind: a.text("kind", ""), Share: a.text("share", ""), Group: a.text("group", ""), After: a.text("after", ""), Limit: int32(a.num("limit", 0)),
 	}, func(int) {})

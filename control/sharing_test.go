@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// sharing generates a change of the catalogue, a request or a review, or what a leader adds: a use or a notice.
+// sharing generates a change of the listings, a request or a review, or what a leader adds: a use or a notice.
 func (c *generator) sharing(s *State, cmd *controlpb.Command) {
 	group, share, name := c.one("prod", "analytics"), c.one("default", "default", "other"), c.one("", "", "t1", "t4", "t5")
 	number, until := inside(s, "sharing.lastRequest").Uint()+1-uint64(c.n(4)), int64(c.n(2))*(c.now+int64(c.n(4_000_000))-1000)
@@ -172,7 +172,7 @@ func TestRequestsHaveBudgets(t *testing.T) {
 	w.check(t)
 }
 
-func catalogueOf(topics int) *State {
+func listingsOf(topics int) *State {
 	w := newScript(testLimits())
 	w.apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: Rules}}})
 	w.apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: "shop"}}}})
@@ -187,8 +187,8 @@ func catalogueOf(topics int) *State {
 	return w.s
 }
 
-func TestPagesOfTheCatalogueHaveEachEntryOnce(t *testing.T) {
-	s, v := catalogueOf(300), &access.Viewer{Rights: access.Rights{Member: []string{"lab"}}}
+func TestPagesOfListingsHaveEachEntryOnce(t *testing.T) {
+	s, v := listingsOf(300), &access.Viewer{Rights: access.Rights{Member: []string{"lab"}}}
 	for _, limit := range []int32{1, 7, 150, 151} {
 		var names []string
 		for q := (&controlpb.FindRequest{Words: "BRANCH receipt", Limit: limit}); ; {
@@ -211,7 +211,7 @@ func TestPagesOfTheCatalogueHaveEachEntryOnce(t *testing.T) {
 
 // BenchmarkFind searches 10,000 described topics as a member.
 func BenchmarkFind(b *testing.B) {
-	s, v := catalogueOf(10_000), &access.Viewer{Rights: access.Rights{Member: []string{"lab"}}}
+	s, v := listingsOf(10_000), &access.Viewer{Rights: access.Rights{Member: []string{"lab"}}}
 	for b.Loop() {
 		s.Find(v, &controlpb.FindRequest{Words: "branch receipt"}, func(int) {})
 	}

@@ -15,7 +15,7 @@
 //	allow*, query      decisions, and their explanation
 //	rights*            what people see and change
 //	users*, acls*      logins, ACLs and quotas of Kafka's clients
-//	sharing*           the catalogue, requests, reviews and the ends of grants
+//	sharing*           the listings, requests, reviews and the ends of grants
 //	invitations*       other accounts that join
 //	tables, table_logins
 //	                   who may read tables

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// sharingTable holds the catalogue, requests for access and reviews. They are stored apart from shares, topics and grants, so a tool that
+// sharingTable holds the listings, requests for access and reviews. They are stored apart from shares, topics and grants, so a tool that
 // is unaware of them can replace a share, topic or grant without losing them. All messages are immutable; a change replaces them.
 type sharingTable struct {
 	shareListings cow.Map[string, *controlpb.Listing] // by share name

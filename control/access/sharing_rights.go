@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Viewer is a caller that reads the catalogue, requests, reminders or reviews.
+// Viewer is a caller that reads the listings, requests, reminders or reviews.
 type Viewer struct {
 	Rights
 	Caller Caller
@@ -173,7 +173,7 @@ func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	return d
 }
 
-// seesListing reports whether a share is in the viewer's catalogue: it is listed, or one of the viewer's groups has or had a grant in it.
+// seesListing reports whether a share is in the viewer's listings: it is listed, or one of the viewer's groups has or had a grant in it.
 func (s *Reader) seesListing(v *Viewer, share string) bool {
 	if !s.HasShare(share) {
 		return false
@@ -189,7 +189,7 @@ func (s *Reader) seesListing(v *Viewer, share string) bool {
 	return false
 }
 
-// seesTopic reports whether a topic is in the viewer's catalogue: it is listed, or one of the viewer's groups has a grant for it.
+// seesTopic reports whether a topic is in the viewer's listings: it is listed, or one of the viewer's groups has a grant for it.
 func (s *Reader) seesTopic(v *Viewer, t *topic.Topic) bool {
 	if v.SeesShare(t.Share) || s.isListed(t) {
 		return true

@@ -32,7 +32,7 @@ const (
 
 	ClientLoginRules = 8 // users, ACLs and client quotas
 	PeopleRules      = 8 // the rights view, own and member
-	SharingRules     = 8 // the catalogue, invitations, requests and reviews
+	SharingRules     = 8 // the listings, invitations, requests and reviews
 	ArchiveRules     = 8 // the audit has an archive, and a space for logins
 
 	TableRules            = 9 // tables, with their grants, roles and logins

@@ -218,7 +218,7 @@ func TestOwnersLearnTheFingerprintsOfAGroupThatWorksForThem(t *testing.T) {
 	wantRefusal(t, "report", errOf(w.agents[group].PollMirrors(ctx, &mirrorpb.Report{SecretFingerprint: strings.Repeat("a", 99)})), "16 hex digits")
 }
 
-func TestTheCatalogueHasOnlyTheFieldsThatPass(t *testing.T) {
+func TestTheListingsHaveOnlyTheFieldsThatPass(t *testing.T) {
 	t.Parallel()
 	w, ctx := newPartners(t).withMirror(), t.Context()
 	id := w.register("rival", "hidden-source-value", avro("Order", "total", "customer", "voucher"))

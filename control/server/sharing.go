@@ -50,7 +50,7 @@ func answerFor[Q, A any](ctx context.Context, s *sharingService, q Q, read func(
 	return answer, err
 }
 
-// Find searches the catalogue.
+// Find searches the listings.
 func (s *sharingService) Find(ctx context.Context, r *controlpb.FindRequest) (answer *controlpb.FindResponse, err error) {
 	v, err := s.viewer(ctx, false)
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *sharingService) Reminders(ctx context.Context, _ *controlpb.RemindersRe
 // Each change is written to the log. So callers other than admins may make changeBurst at once, and then changesASecond.
 const changeBurst, changesASecond = 300, 5
 
-// ChangeSharing changes the catalogue, a request or a review.
+// ChangeSharing changes the listings, a request or a review.
 func (s *sharingService) ChangeSharing(ctx context.Context, r *controlpb.ChangeSharingRequest) (*controlpb.ChangeSharingResponse, error) {
 	v, err := s.viewer(ctx, r.GetProof() != nil)
 	if err != nil {

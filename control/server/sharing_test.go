@@ -69,7 +69,7 @@ func TestSharingFollowsRights(t *testing.T) {
 		}},
 		{"see a group's access", "admin member owner view", func(c *client.Client) error {
 			page, err := c.Find(ctx, client.FindQuery{Share: "secret", Group: "analytics"})
-			return shows(len(slices.DeleteFunc(page.Entries, func(e client.CatalogueEntry) bool { return e.Readers == nil })), err)
+			return shows(len(slices.DeleteFunc(page.Entries, func(e client.ListingEntry) bool { return e.Readers == nil })), err)
 		}},
 		{"ask", "admin member", func(c *client.Client) error { _, err := ask(c); return err }},
 		{"renew", "admin member", func(c *client.Client) error { _, err := c.CreateRequest(ctx, client.Ask{Renews: "soon"}); return err }},

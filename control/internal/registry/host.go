@@ -55,7 +55,7 @@ type Caller interface {
 	Unasked(t *topic.Topic) bool
 	// Follows reports whether the caller should be alerted to the topic's breaks.
 	Follows(t *topic.Topic) bool
-	// Finds reports whether the topic is in the caller's catalogue.
+	// Finds reports whether the topic is in the caller's listings.
 	Finds(t *topic.Topic) bool
 	// SeesUse reports whether the caller may know that a group uses a topic, for example that the group copies the topic's schemas.
 	SeesUse(group string, t *topic.Topic) bool

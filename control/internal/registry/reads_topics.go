@@ -100,7 +100,7 @@ func (r *Registry) latest(x *controlpb.TopicSchemas) int32 {
 	return 0
 }
 
-// Words returns the names and docs of a topic's fields, for the search in the catalogue.
+// Words returns the names and docs of a topic's fields, for the search in the listings.
 func (r *Registry) Words(id topic.ID) string {
 	if x := r.Of(id); x.GetWords().GetId() == r.latest(x) {
 		return x.GetWords().GetText()

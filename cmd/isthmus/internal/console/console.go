@@ -81,8 +81,8 @@ func (c *console) routes() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, build := range map[string]builder{
 		"/{$}": first, "/home": (*visit).home, "/search": (*visit).search, "/map": (*visit).meshPage,
-		"/catalogue": (*visit).catalogue, "/readers": (*visit).readers, // the former addresses of /topics and /consumer-groups
-		"/topics": (*visit).catalogue, "/shares/{name}": (*visit).share, "/topics/{name}": (*visit).topic, "/why": (*visit).why,
+		"/catalogue": (*visit).listings, "/readers": (*visit).readers, // the former addresses of /topics and /consumer-groups
+		"/topics": (*visit).listings, "/shares/{name}": (*visit).share, "/topics/{name}": (*visit).topic, "/why": (*visit).why,
 		"/consumer-groups": (*visit).readers, "/reader": (*visit).reader, "/groups": (*visit).groups, "/groups/{name}": (*visit).group,
 		"/access": (*visit).accessHome, "/access/partners/{name}": (*visit).partner, "/access/grants": (*visit).grants,
 		"/access/requests": (*visit).requests, "/access/invitations": (*visit).invitations,

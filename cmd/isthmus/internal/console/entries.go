@@ -10,7 +10,7 @@ import (
 
 // entry is a share or a topic, with the numbers that it can be sorted by. The control plane sorts entries only by name.
 type entry struct {
-	*client.CatalogueEntry
+	*client.ListingEntry
 	in, out, stored int64
 	text            string // that a search looks at, in lower case
 }
@@ -33,7 +33,7 @@ func (v *visit) allEntries() []entry {
 		for q := (client.FindQuery{Limit: 1000}); ; {
 			found, err := v.source.Find(v.ctx, q)
 			for i := range found.Entries {
-				e := entry{CatalogueEntry: &found.Entries[i]}
+				e := entry{ListingEntry: &found.Entries[i]}
 				e.text = strings.ToLower(strings.Join([]string{e.name(), e.Owner, e.Description, e.Contact}, "\n"))
 				all = append(all, e)
 			}
@@ -62,9 +62,9 @@ func (v *visit) matchingEntries(q client.FindQuery) []entry {
 }
 
 func (v *visit) entryTable(t table[entry]) table[topicRow] {
-	var shown []client.CatalogueEntry
+	var shown []client.ListingEntry
 	for _, e := range t.Rows {
-		shown = append(shown, *e.CatalogueEntry)
+		shown = append(shown, *e.ListingEntry)
 	}
 	return table[topicRow]{v.topicRows(nil, shown), t.Total, t.Pager, t.sorting}
 }

@@ -427,7 +427,7 @@ func (v *visit) createTopicForm(f *form) {
 }
 
 // ownedTopic adds the topic that the address names. It refuses the form unless the person decides about that topic.
-func (v *visit) ownedTopic(f *form) (client.CatalogueEntry, bool) {
+func (v *visit) ownedTopic(f *form) (client.ListingEntry, bool) {
 	name := f.add(field{Kind: fixedField, Name: "topic", Needed: "NAME"}).Value
 	e, ok := v.entryOf(name)
 	if v.needsOwner(f, e.Share) && !ok {

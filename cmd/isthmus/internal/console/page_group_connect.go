@@ -147,7 +147,7 @@ func (v *visit) exampleTopic(group, access string) string {
 }
 
 // connectLinks leads a member from a topic to the settings for it.
-func (v *visit) connectLinks(e client.CatalogueEntry) (all []choice) {
+func (v *visit) connectLinks(e client.ListingEntry) (all []choice) {
 	for _, group := range v.rights.Member {
 		if reads := slices.Contains(e.Readers, group); reads || slices.Contains(e.Writers, group) {
 			all = append(all, choice{Label: "Connect as " + group, Link: link(pathTo("group", group), "topic", e.Topic, "access", classIf(!reads, topic.AccessWord(produce)))})

@@ -3,7 +3,7 @@ package console
 import "github.com/isthmusdata/isthmus/control/client"
 
 type sharePage struct {
-	client.CatalogueEntry
+	client.ListingEntry
 	Bucket           string
 	Stored           int64
 	Trouble, Class   string // of the bucket
@@ -20,7 +20,7 @@ func (v *visit) describeShare(name string) *sharePage {
 	if name == "" || len(found.Entries) == 0 {
 		return nil
 	}
-	p := &sharePage{CatalogueEntry: found.Entries[0]}
+	p := &sharePage{ListingEntry: found.Entries[0]}
 	if s := v.cluster.shares[name]; s != nil {
 		p.Bucket, p.Stored = bucketName(s.Bucket), s.StoredBytes
 		p.Trouble, p.Class = s.Note, levelName(s.Level)
@@ -36,7 +36,7 @@ func (v *visit) describeShare(name string) *sharePage {
 			{Label: "Review access", Link: link("/do/review", "share", name)}, {Label: "Create a topic", Link: link("/do/create-topic", "share", name)},
 		}
 	}
-	if _, ask := v.yours(p.CatalogueEntry); ask != "" {
+	if _, ask := v.yours(p.ListingEntry); ask != "" {
 		p.Actions = append(p.Actions, choice{Label: "Ask for access", Link: ask})
 	}
 	return p
@@ -52,5 +52,5 @@ func (v *visit) share() *page {
 		return v.missing("share", name)
 	}
 	p.Topics = v.someEntries(client.FindQuery{Kind: "topic", Share: name}, link("/topics", "share", name))
-	return &page{Template: "share", Title: name, Tab: "catalogue", Data: p}
+	return &page{Template: "share", Title: name, Tab: "listings", Data: p}
 }

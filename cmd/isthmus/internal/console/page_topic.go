@@ -20,8 +20,8 @@ import (
 const chartPoints = 60
 
 type topicPage struct {
-	client.CatalogueEntry
-	Numbers           *overview.Topic // nil: the person sees only the catalogue's entry
+	client.ListingEntry
+	Numbers           *overview.Topic // nil: the person sees only its listing
 	Retention         string
 	Chart             chart
 	Offsets           table[partitionRow]
@@ -74,18 +74,18 @@ type outsiderRow struct {
 	rank      int // how likely it is that the group wants to
 }
 
-func (v *visit) entryOf(topicName string) (client.CatalogueEntry, bool) {
+func (v *visit) entryOf(topicName string) (client.ListingEntry, bool) {
 	if topic.CheckName(topicName) != nil {
-		return client.CatalogueEntry{}, false
+		return client.ListingEntry{}, false
 	}
 	found := v.find(client.FindQuery{Kind: "topic", Name: topicName})
 	if len(found.Entries) == 0 {
-		return client.CatalogueEntry{}, false
+		return client.ListingEntry{}, false
 	}
 	return found.Entries[0], true
 }
 
-// access returns nothing for a topic that is gone, or that the person knows only from the catalogue.
+// access returns nothing for a topic that is gone, or that the person knows only from the listings.
 func (v *visit) access(q client.AccessQuery) client.TopicAccess {
 	return read(v, fresh, "access", q, func() (client.TopicAccess, error) {
 		a, err := v.source.Access(v.ctx, q)
@@ -102,7 +102,7 @@ func (v *visit) topic() *page {
 	if !ok {
 		return v.missing("topic", name)
 	}
-	p := &topicPage{CatalogueEntry: entry, Consume: commandLine([]string{"consume"}, []string{name}, nil)}
+	p := &topicPage{ListingEntry: entry, Consume: commandLine([]string{"consume"}, []string{name}, nil)}
 	if v.rights.Decides(entry.Share) {
 		p.Actions = []choice{
 			{Label: "Invite a new account", Link: link("/do/invite", "share", entry.Share, "topic", name), Class: "primary"},
@@ -130,7 +130,7 @@ func (v *visit) topic() *page {
 	p.Mirrors = top(mirrorRows(copies), partRows, link("/map", "view", "mirrors"))
 	v.addMirror(p)
 	v.addUsers(p)
-	return &page{Template: "topic", Title: short(name), Tab: "catalogue", Data: p}
+	return &page{Template: "topic", Title: short(name), Tab: "listings", Data: p}
 }
 
 // addUsers finds who may use a topic, and who can't read it.

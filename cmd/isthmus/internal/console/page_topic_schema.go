@@ -50,7 +50,7 @@ func (v *visit) levelOf(topic string) string {
 }
 
 // topicSchema returns nil if there is nothing to say.
-func (v *visit) topicSchema(e client.CatalogueEntry) *topicSchema {
+func (v *visit) topicSchema(e client.ListingEntry) *topicSchema {
 	t := v.schemasOf(e.Topic, true)
 	if len(t.GetSchemas())+len(t.GetFields()) == 0 && !t.GetContract() && t.GetRegistry() == "" {
 		return nil
@@ -82,7 +82,7 @@ func (v *visit) topicSchema(e client.CatalogueEntry) *topicSchema {
 	return s
 }
 
-// schemaGlance is what the catalogue says about a topic's schemas.
+// schemaGlance is what the listings say about a topic's schemas.
 type schemaGlance struct {
 	Fields   string // those that match the search, or else the first
 	Contract bool

@@ -15,7 +15,7 @@ type topicTable struct {
 }
 
 // topicTable returns nil for a topic without a table, or whose table the person may not see.
-func (v *visit) topicTable(e client.CatalogueEntry) *topicTable {
+func (v *visit) topicTable(e client.ListingEntry) *topicTable {
 	if !e.HasTable {
 		return nil
 	}

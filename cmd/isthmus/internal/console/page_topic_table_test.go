@@ -10,7 +10,7 @@ import (
 	iceberg "github.com/isthmusdata/isthmus/internal/table"
 )
 
-// Table answers for every topic. The catalogue decides which have one.
+// Table answers for every topic. The listings decide which have one.
 func (w *world) Table(_ context.Context, topic string) (client.Table, bool, error) {
 	return client.Table{
 		Topic: topic, Namespace: "orders", Name: "paid", Location: hostile, Pointer: "metadata/1.json", Settings: iceberg.Settings{Format: "json", Freshness: 5 * time.Minute},

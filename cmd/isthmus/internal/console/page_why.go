@@ -68,5 +68,5 @@ func (v *visit) why() *page {
 		}
 		p.Steps = append(p.Steps, s)
 	}
-	return &page{Template: "why", Title: brief(strings.TrimSuffix(a.Summary, q.Topic) + short(q.Topic)), Tab: "catalogue", Data: p}
+	return &page{Template: "why", Title: brief(strings.TrimSuffix(a.Summary, q.Topic) + short(q.Topic)), Tab: "listings", Data: p}
 }

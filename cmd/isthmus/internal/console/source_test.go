@@ -247,18 +247,18 @@ func (w *world) Budgets(context.Context, string) ([]client.BudgetUse, error) {
 	return []client.BudgetUse{{Name: "max-agents", Used: 3, Limit: 100}}, nil
 }
 
-func (w *world) Find(_ context.Context, q client.FindQuery) (client.CataloguePage, error) {
+func (w *world) Find(_ context.Context, q client.FindQuery) (client.ListingsPage, error) {
 	if q.Kind == "share" && q.Name != "" {
-		return client.CataloguePage{Entries: []client.CatalogueEntry{{Share: q.Name, Listing: w.listing()}}}, nil
+		return client.ListingsPage{Entries: []client.ListingEntry{{Share: q.Name, Listing: w.listing()}}}, nil
 	}
-	page := client.CataloguePage{Total: int32(len(w.activity.Topics))}
+	page := client.ListingsPage{Total: int32(len(w.activity.Topics))}
 	for _, t := range w.activity.Topics {
 		if (q.Name == "" || q.Name == t.Name) && t.Name > q.After {
 			if n := len(page.Entries); n == max(int(q.Limit), 1) {
 				page.Next = page.Entries[n-1].Topic
 				break
 			}
-			page.Entries = append(page.Entries, client.CatalogueEntry{Share: t.Share, Topic: t.Name, Listing: w.listing(), HasTable: t.Name == topicName(0)})
+			page.Entries = append(page.Entries, client.ListingEntry{Share: t.Share, Topic: t.Name, Listing: w.listing(), HasTable: t.Name == topicName(0)})
 		}
 	}
 	return page, nil

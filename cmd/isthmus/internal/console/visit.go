@@ -44,7 +44,7 @@ type source interface {
 	TopicUsers(ctx context.Context, topic, group string) ([]client.TopicUser, error)
 	ListOffsets(context.Context, []segment.OffsetQuery) ([]segment.OffsetFound, error)
 	Budgets(ctx context.Context, group string) ([]client.BudgetUse, error)
-	Find(context.Context, client.FindQuery) (client.CataloguePage, error)
+	Find(context.Context, client.FindQuery) (client.ListingsPage, error)
 	Requests(context.Context, client.RequestQuery) ([]client.Request, bool, error)
 	Request(ctx context.Context, number uint64) (client.Request, error)
 	Reviews(context.Context, client.ReviewQuery) ([]client.Review, error)

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
-// listingFlags holds the flags that describe a share or a topic in the catalogue.
+// listingFlags holds the flags that describe a share or a topic in the listings.
 type listingFlags struct {
 	flags                       *pflag.FlagSet
 	owner, description, contact string
@@ -66,7 +66,7 @@ func (f *listingFlags) PutOfNew(ctx context.Context, o *cli.Operator, l client.L
 	return nil
 }
 
-// ListingOf returns what the catalogue says about a share or a topic.
+// ListingOf returns what the listings say about a share or a topic.
 func ListingOf(ctx context.Context, o *cli.Operator, kind, name string) (client.Listing, error) {
 	page, err := o.Client.Find(ctx, client.FindQuery{Kind: kind, Name: name})
 	if len(page.Entries) == 0 {

@@ -29,7 +29,7 @@ import (
 // Source is the control plane. *client.Client is one.
 type Source interface {
 	Access(context.Context, client.AccessQuery) (client.TopicAccess, error)
-	Find(context.Context, client.FindQuery) (client.CataloguePage, error)
+	Find(context.Context, client.FindQuery) (client.ListingsPage, error)
 	Requests(context.Context, client.RequestQuery) ([]client.Request, bool, error)
 	ACLs(ctx context.Context, group string) ([]client.ClientRules, error)
 	Users(ctx context.Context, group string) (client.Users, error)

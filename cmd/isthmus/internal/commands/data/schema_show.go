@@ -238,7 +238,7 @@ func (s *shownSchema) printText(out io.Writer, o *cli.Operator) error {
 	return err
 }
 
-// printListed is for somebody who only finds the topic in the catalogue.
+// printListed is for somebody who only finds the topic in the listings.
 func (s *shownSchema) printListed(o *cli.Operator, t *controlpb.TopicSchemas, wantsMore bool) error {
 	limit := fmt.Sprintf("without a grant, you see only the latest fields of the values of topic %s (isthmus find %[1]s says how to ask for one)", t.GetTopic())
 	if wantsMore {

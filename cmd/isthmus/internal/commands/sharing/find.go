@@ -59,7 +59,7 @@ isthmus share alter and isthmus topic alter.`,
 		if err != nil {
 			o.Note("no topic is missing, but some matching fields may be: %v", err)
 		}
-		return printCatalogue(o, page, fields)
+		return printListings(o, page, fields)
 	})
 }
 
@@ -67,7 +67,7 @@ isthmus share alter and isthmus topic alter.`,
 const fieldsTimeout = 5 * time.Second
 
 // matchingFields returns the fields that have a word of the search, by topic. With an error, it returns those that it could read.
-func matchingFields(ctx context.Context, c schemas.Source, page client.CataloguePage, search string) (map[string][]string, error) {
+func matchingFields(ctx context.Context, c schemas.Source, page client.ListingsPage, search string) (map[string][]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, fieldsTimeout)
 	defer cancel()
 	fields := map[string][]string{}
@@ -98,7 +98,7 @@ func checkPage(limit int32) error {
 	return nil
 }
 
-func printCatalogue(o *cli.Operator, page client.CataloguePage, fields map[string][]string) error {
+func printListings(o *cli.Operator, page client.ListingsPage, fields map[string][]string) error {
 	rows, ask := make([][]any, len(page.Entries)), ""
 	for i, e := range page.Entries {
 		name := cmp.Or(e.Topic, "("+words.Plural(int64(e.ShareTopics), "topic")+")")
@@ -119,7 +119,7 @@ func printCatalogue(o *cli.Operator, page client.CataloguePage, fields map[strin
 		heading += "\tMATCHING FIELDS"
 	}
 	data := struct {
-		client.CataloguePage
+		client.ListingsPage
 		Fields map[string][]string `json:"fields,omitempty"`
 	}{page, fields}
 	if err := o.Print(data, heading, rows); err != nil || o.JSON {
@@ -130,7 +130,7 @@ func printCatalogue(o *cli.Operator, page client.CataloguePage, fields map[strin
 		o.Note("nothing that you may see matches: isthmus find without words lists it all")
 	case len(page.Groups) == 0:
 		o.Note("--group GROUP shows what a group may read")
-	case ask != "" && slices.ContainsFunc(page.Entries, func(e client.CatalogueEntry) bool { return e.HasTable }):
+	case ask != "" && slices.ContainsFunc(page.Entries, func(e client.ListingEntry) bool { return e.HasTable }):
 		o.Note("ask for access like this, or with --access table to query a table: %s", ask)
 	case ask != "":
 		o.Note("ask for access like this: %s", ask)

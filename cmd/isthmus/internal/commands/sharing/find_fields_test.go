@@ -24,7 +24,7 @@ func (slowParser) ListTopicSchemas(ctx context.Context, r *controlpb.ListTopicSc
 
 func TestASlowSchemaCostsOnlyItsFields(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		got, err := matchingFields(t.Context(), slowParser{}, client.CataloguePage{Entries: []client.CatalogueEntry{{Topic: "huge"}, {Topic: "orders"}}}, "sku")
+		got, err := matchingFields(t.Context(), slowParser{}, client.ListingsPage{Entries: []client.ListingEntry{{Topic: "huge"}, {Topic: "orders"}}}, "sku")
 		if fmt.Sprint(got) != "map[orders:[sku]]" || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, %v", got, err)
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// setListing changes what the catalogue says about a share or a topic.
+// setListing changes what the listings say about a share or a topic.
 func (s *State) setListing(c *controlpb.SetListing, by string) base.Status {
 	if why := checkTexts(
 		limitedText{"owner", c.GetOwner(), maxShortText}, limitedText{"description", c.GetDescription(), maxLongText},
@@ -88,13 +88,13 @@ func (s *Reader) listingOfTopic(t *topic.Topic) topicListing {
 	return topicListing{cmp.Or(own.GetOwner(), share.GetOwner()), own.GetDescription(), cmp.Or(own.GetContact(), share.GetContact())}
 }
 
-// Kinds of entries in the catalogue. Results list shares before topics, which is also the alphabetical order of these values.
+// Kinds of entries in the listings. Results list shares before topics, which is also the alphabetical order of these values.
 const (
 	kindShare = "share"
 	kindTopic = "topic"
 )
 
-// Limits of a search in the catalogue.
+// Limits of a search in the listings.
 const (
 	defaultPage  = 50
 	maxPage      = 1000
@@ -119,8 +119,8 @@ func CheckFind(q *controlpb.FindRequest) error {
 	return nil
 }
 
-// catalogueSearch collects one page of results for a search in the catalogue.
-type catalogueSearch struct {
+// listingsSearch collects one page of results for a search in the listings.
+type listingsSearch struct {
 	*controlpb.FindRequest
 	words                []string // in lower case
 	afterKind, afterName string
@@ -129,14 +129,14 @@ type catalogueSearch struct {
 }
 
 // wants reports whether an entry has the kind, share and name that the query asks for. It doesn't check the search words.
-func (q *catalogueSearch) wants(kind, share, name string) bool {
+func (q *listingsSearch) wants(kind, share, name string) bool {
 	return queryFieldMatches(q.GetKind(), kind) && queryFieldMatches(q.GetShare(), share) && queryFieldMatches(q.GetName(), name)
 }
 
 func queryFieldMatches(field, value string) bool { return field == "" || field == value }
 
-// found counts a catalogue entry as a hit if its texts contain all search words. It reports whether the hit is on the requested page.
-func (q *catalogueSearch) found(kind string, texts ...string) bool {
+// found counts an entry of the listings as a hit if its texts contain all search words. It reports whether the hit is on the requested page.
+func (q *listingsSearch) found(kind string, texts ...string) bool {
 	name := texts[0]
 	if len(q.words) > 0 {
 		all := strings.ToLower(strings.Join(texts, " "))
@@ -155,9 +155,9 @@ func (q *catalogueSearch) found(kind string, texts ...string) bool {
 	return !q.more
 }
 
-// Find searches the part of the catalogue that the viewer sees. It reports its progress to visited, which may pause it.
+// Find searches the part of the listings that the viewer sees. It reports its progress to visited, which may pause it.
 func (s *Reader) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries int)) *controlpb.FindResponse {
-	q := &catalogueSearch{FindRequest: ask, words: strings.Fields(strings.ToLower(ask.GetWords())), page: &controlpb.FindResponse{Groups: v.Member}}
+	q := &listingsSearch{FindRequest: ask, words: strings.Fields(strings.ToLower(ask.GetWords())), page: &controlpb.FindResponse{Groups: v.Member}}
 	q.afterKind, q.afterName, _ = strings.Cut(ask.GetAfter(), "/")
 	if group := ask.GetGroup(); group != "" {
 		q.page.Groups = []string{group}
@@ -199,7 +199,7 @@ func (s *Reader) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entrie
 	return q.page
 }
 
-// addAccessOf adds to a catalogue entry whether a group may read or write its topic or share, and the group's waiting request for it.
+// addAccessOf adds to an entry of the listings whether a group may read or write its topic or share, and the group's waiting request for it.
 func (s *Reader) addAccessOf(group string, e *controlpb.CatalogueEntry, now int64) {
 	name := cmp.Or(e.GetTopic(), "*") // no topic can be called "*", so only a grant for the whole share covers that name
 	may := func(access string) bool {

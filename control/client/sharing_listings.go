@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Listing describes a share or a topic in the catalogue.
+// Listing describes a share or a topic in the listings.
 type Listing struct {
 	Owner       string `json:"owner,omitempty"` // a name for people. It gives no right
 	Description string `json:"description,omitempty"`
@@ -35,7 +35,7 @@ func (c *Client) SetListing(ctx context.Context, l ListingChange) error {
 	return err
 }
 
-// FindQuery searches the catalogue. Empty fields match all.
+// FindQuery searches the listings. Empty fields match all.
 type FindQuery struct {
 	Words string // each must occur in the name, owner, description or contact, in any letter case
 	Kind  string // share or topic
@@ -46,22 +46,22 @@ type FindQuery struct {
 	Limit int32  // 0: 50; at most 1,000
 }
 
-// CataloguePage is one page of the catalogue.
-type CataloguePage struct {
-	Entries []CatalogueEntry `json:"entries"`          // shares by name, then topics by name
-	Total   int32            `json:"total"`            // on all pages
-	Next    string           `json:"next,omitempty"`   // empty: this is the last page
-	Groups  []string         `json:"groups,omitempty"` // whose access is reported
+// ListingsPage is one page of the listings.
+type ListingsPage struct {
+	Entries []ListingEntry `json:"entries"`          // shares by name, then topics by name
+	Total   int32          `json:"total"`            // on all pages
+	Next    string         `json:"next,omitempty"`   // empty: this is the last page
+	Groups  []string       `json:"groups,omitempty"` // whose access is reported
 }
 
-// CatalogueEntry is a share or a topic. A topic has the owner, contact and visibility of its share, unless it has its own.
-type CatalogueEntry struct {
+// ListingEntry is a share or a topic. A topic has the owner, contact and visibility of its share, unless it has its own.
+type ListingEntry struct {
 	Share string `json:"share"`
 	Topic string `json:"topic,omitempty"` // empty: the entry is the share
 	Listing
 	ShareTopics int32    `json:"share_topics"`
 	Partitions  int32    `json:"partitions,omitempty"`
-	Readers     []string `json:"readers,omitempty"` // those of CataloguePage.Groups that may read all of it
+	Readers     []string `json:"readers,omitempty"` // those of ListingsPage.Groups that may read all of it
 	Writers     []string `json:"writers,omitempty"`
 	Request     uint64   `json:"request,omitempty"` // of one of those groups, waiting for a decision
 
@@ -69,16 +69,16 @@ type CatalogueEntry struct {
 	TableReaders []string `json:"table_readers,omitempty"` // those of the groups that may read its table, or all tables of the share
 }
 
-// Find searches the part of the catalogue that the caller may see.
-func (c *Client) Find(ctx context.Context, q FindQuery) (CataloguePage, error) {
+// Find searches the part of the listings that the caller may see.
+func (c *Client) Find(ctx context.Context, q FindQuery) (ListingsPage, error) {
 	ask := &controlpb.FindRequest{Words: toUTF8(q.Words), Kind: q.Kind, Share: q.Share, Name: q.Name, Group: q.Group, After: q.After, Limit: q.Limit}
 	got, err := controlpb.NewSharingServiceClient(c.conn(always)).Find(ctx, ask)
 	if err != nil {
-		return CataloguePage{}, fmt.Errorf("find shares and topics: %w", err)
+		return ListingsPage{}, fmt.Errorf("find shares and topics: %w", err)
 	}
-	page := CataloguePage{Entries: []CatalogueEntry{}, Total: got.GetTotal(), Next: got.GetNext(), Groups: got.GetGroups()}
+	page := ListingsPage{Entries: []ListingEntry{}, Total: got.GetTotal(), Next: got.GetNext(), Groups: got.GetGroups()}
 	for _, e := range got.GetEntries() {
-		page.Entries = append(page.Entries, CatalogueEntry{
+		page.Entries = append(page.Entries, ListingEntry{
 			Share: e.GetShare(), Topic: e.GetTopic(), Listing: listingOf(e.GetListing()), ShareTopics: e.GetShareTopics(),
 			Partitions: e.GetPartitions(), Readers: e.GetReaders(), Writers: e.GetWriters(), Request: e.GetRequest(),
 			HasTable: e.GetHasTable(), TableReaders: e.GetTableReaders(),

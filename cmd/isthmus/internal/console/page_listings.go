@@ -13,7 +13,7 @@ const sparkPoints = 15
 
 // topicRow is a topic or a share in a table.
 type topicRow struct {
-	client.CatalogueEntry
+	client.ListingEntry
 	Numbers *overview.Topic // nil: it is a share, or the person may not see them
 	Stored  int64
 	Chart   chart
@@ -22,14 +22,14 @@ type topicRow struct {
 	Ask     string // link
 }
 
-type cataloguePage struct {
+type listingsPage struct {
 	Filter filter
 	Share  string
 	Table  table[topicRow]
 }
 
-func (v *visit) catalogue() *page {
-	p := cataloguePage{Share: v.param("share")}
+func (v *visit) listings() *page {
+	p := listingsPage{Share: v.param("share")}
 	p.Filter = v.filter("Name, owner, text or field", []choice{
 		{Label: "All", Link: v.here("kind", "", "sort", ""), Chosen: v.param("kind") == "" && v.param("sort") != "busy" && v.param("sort") != "large"},
 		{Label: "Shares", Link: v.here("kind", "share", "sort", ""), Chosen: v.param("kind") == "share"},
@@ -59,11 +59,11 @@ func (v *visit) catalogue() *page {
 		}
 	}
 	p.Table.sorting = s
-	return &page{Template: "catalogue", Title: "Topics", Tab: "catalogue", Data: p}
+	return &page{Template: "listings", Title: "Topics", Tab: "listings", Data: p}
 }
 
-func (v *visit) find(q client.FindQuery) client.CataloguePage {
-	return read(v, fresh, "find", q, func() (client.CataloguePage, error) { return v.source.Find(v.ctx, q) })
+func (v *visit) find(q client.FindQuery) client.ListingsPage {
+	return read(v, fresh, "find", q, func() (client.ListingsPage, error) { return v.source.Find(v.ctx, q) })
 }
 
 // sortedTopics returns all topics, the busiest or the largest first.
@@ -88,14 +88,14 @@ func (v *visit) histories(topics []string) map[string]client.History {
 	return read(v, fresh, "histories", topics, func() (map[string]client.History, error) { return v.source.Histories(v.ctx, topics) })
 }
 
-// topicRows returns the rows for topics, or for entries of the catalogue.
-func (v *visit) topicRows(topics []overview.Topic, entries []client.CatalogueEntry) (rows []topicRow) {
+// topicRows returns the rows for topics, or for entries of the listings.
+func (v *visit) topicRows(topics []overview.Topic, entries []client.ListingEntry) (rows []topicRow) {
 	for _, t := range topics {
-		entries = append(entries, client.CatalogueEntry{Share: t.Share, Topic: t.Name})
+		entries = append(entries, client.ListingEntry{Share: t.Share, Topic: t.Name})
 	}
 	var names []string
 	for _, e := range entries {
-		row := topicRow{CatalogueEntry: e}
+		row := topicRow{ListingEntry: e}
 		if t, ok := v.cluster.topic(e.Topic); ok {
 			row.Numbers, row.Stored, names = &t, t.StoredBytes, append(names, t.Name)
 		} else if s := v.cluster.shares[e.Share]; s != nil && e.Topic == "" {
@@ -117,7 +117,7 @@ func (v *visit) topicRows(topics []overview.Topic, entries []client.CatalogueEnt
 }
 
 // yours tells the member of a group what it may do with an entry, or how to ask for it.
-func (v *visit) yours(e client.CatalogueEntry) (text, ask string) {
+func (v *visit) yours(e client.ListingEntry) (text, ask string) {
 	switch {
 	case len(v.rights.Member) == 0:
 		return "", ""

@@ -7,8 +7,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// Access says what some groups may do with an entry of the catalogue. It is empty if there are no groups.
-func Access(e client.CatalogueEntry, groups []string) string {
+// Access says what some groups may do with an entry of the listings. It is empty if there are no groups.
+func Access(e client.ListingEntry, groups []string) string {
 	var parts []string
 	add := func(verb string, who []string) {
 		switch {
@@ -32,7 +32,7 @@ func Access(e client.CatalogueEntry, groups []string) string {
 }
 
 // HowToAsk returns the command that asks to read an entry, or "" if one of the groups may read it or has asked.
-func HowToAsk(e client.CatalogueEntry, groups []string) string {
+func HowToAsk(e client.ListingEntry, groups []string) string {
 	if len(e.Readers)+len(e.TableReaders) > 0 || e.Request != 0 {
 		return ""
 	}
