@@ -42,12 +42,12 @@ func (l *testCluster) prints(line string, words ...string) (said string) {
 
 func distrustsAgents(c *controlConfig) { c.TrustAgents = false }
 
-// isRefused waits until a command of a Kafka client is refused.
+// isRefused waits until a command of a Kafka client is refused. A topic for which its group has no grant at all looks as if it didn't exist.
 func isRefused(t *testing.T, line string) {
 	t.Helper()
 	eventually.Succeeds(t, line+" is refused", func() error {
 		code, stdout, stderr := command(t, strings.Fields(line)...)
-		if code != 1 || stdout != "" || !strings.Contains(stderr, "TOPIC_AUTHORIZATION_FAILED") {
+		if code != 1 || stdout != "" || !containsAny(stderr, "TOPIC_AUTHORIZATION_FAILED", "this client has no access to it") {
 			return fmt.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 		}
 		return nil
@@ -98,20 +98,20 @@ func TestAnUnboundAgentIsNoAdmin(t *testing.T) {
 	if listed, err := admin.ListTopics(l.ctx); err != nil || !slices.Equal(listed.Names(), []string{"events"}) {
 		t.Errorf("it lists %v: %v", listed.Names(), err)
 	}
-	denied := func(what string, errs ...error) {
+	denied := func(what string, want error, errs ...error) {
 		t.Helper()
-		if err := errors.Join(errs...); !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		if err := errors.Join(errs...); !errors.Is(err, want) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	created, err := admin.CreateTopic(l.ctx, 1, -1, nil, "more")
-	denied("create a topic", err, created.Err)
-	for _, name := range []string{"events", "secret"} {
+	denied("create a topic", kerr.TopicAuthorizationFailed, err, created.Err)
+	for name, want := range map[string]error{"events": kerr.TopicAuthorizationFailed, "secret": kerr.UnknownTopicOrPartition} {
 		altered, err := admin.AlterTopicConfigs(l.ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: new("1")}}, name)
 		l.must(err)
-		denied("alter "+name, altered[0].Err)
+		denied("alter "+name, want, altered[0].Err)
 		deleted, err := admin.DeleteTopic(l.ctx, name)
-		denied("delete "+name, err, deleted.Err)
+		denied("delete "+name, want, err, deleted.Err)
 	}
 	if after := l.operate("export"); after != before {
 		t.Errorf("the cluster was\n%s\nand is\n%s", before, after)

@@ -42,7 +42,7 @@ func (w *intentWorld) startServers() {
 		s.addresses[group] = onLocalhost(freeport.Of(w.t))
 	}
 	w.must(os.Mkdir(filepath.Join(s.dir, "outside"), 0o700))
-	s.controlLine = fmt.Sprintf("%s control --data-dir control --cluster main --bucket file://%s/bucket --secrets-key key --listen %s --http %s",
+	s.controlLine = fmt.Sprintf("%s control --data-dir control --cluster main --bucket file://%s/bucket --secrets-key key --listen %s --http %s --require-login",
 		programPath(), s.dir, s.controlAt, s.web)
 	s.control = s.serve(s.controlLine, "control node is up")
 	s.runs("control admin-cert --data-dir control --address " + s.controlAt)
