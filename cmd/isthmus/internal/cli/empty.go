@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 )
 
 // An empty value is what a script passes for a variable that isn't set. Taken for a missing one, it would mean all topics, or no expiry.
@@ -33,6 +35,9 @@ func isServer(cmd *cobra.Command) bool {
 
 func mayBeEmpty(cmd *cobra.Command, f *pflag.Flag) bool {
 	if slices.Contains(slices.Concat(emptyTexts, emptyIsOff, emptyIn[pathOf(cmd)]), f.Name) {
+		return true
+	}
+	if f.Name == "brokers" && play.Current() != nil { // a playground leaves it empty for an account without an agent
 		return true
 	}
 	// A server's address is then off. The Helm chart and Terraform's modules pass lists without items.
