@@ -139,7 +139,7 @@ func (v *visit) refilterFields(f *form, m mirrortext.Mirror) {
 
 // onlyReader returns the partner for which a mirror exists, or "" if others depend on it too.
 func (v *visit) onlyReader(m mirrortext.Mirror) string {
-	readers := v.cluster.Reach().Readers(m.Share, m.Topic)
+	readers := v.cluster.Reach().Dependents(m.Share, m.Topic)
 	if _, copies := mirrortext.Around(v.cluster.Mirrors, m.Topic); m.SourceShare == "" || len(readers) != 1 || len(copies) > 0 {
 		return ""
 	}

@@ -200,7 +200,7 @@ func (p *Plan) isPartners(m mirrortext.Mirror) bool {
 
 // otherUse says who else depends on a mirror, or nothing. An offer counts, because a group accepts without asking the owner again.
 func (p *Plan) otherUse(m mirrortext.Mirror) string {
-	for _, group := range p.was.Reach.WithGrants(p.was.Offers...).Map().Readers(m.Share, m.Topic) {
+	for _, group := range p.was.Reach.WithGrants(p.was.Offers...).Map().Dependents(m.Share, m.Topic) {
 		if group != p.wish.Group {
 			return "group " + group + " reads it too"
 		}

@@ -186,6 +186,17 @@ func (m *Map) Readers(share, name string) (groups []string) {
 	return slices.Compact(groups)
 }
 
+// Dependents is Readers without the groups that read a topic only by their grants for all shares. A mirror doesn't exist for those.
+func (m *Map) Dependents(share, name string) []string {
+	copied, own := map[string]bool{}, map[string]bool{}
+	for _, g := range m.Grants {
+		if g.Share == share && (g.Access == controlpb.RoleFetch || g.Access == controlpb.AccessTable) && Covers(g, name) && !Ended(g, m.Now) {
+			copied[g.Group], own[g.Group] = copied[g.Group] || g.CopyOf != "", own[g.Group] || g.CopyOf == ""
+		}
+	}
+	return slices.DeleteFunc(m.Readers(share, name), func(group string) bool { return copied[group] && !own[group] })
+}
+
 // WithReaders returns mirrors with all their readers, for showing them.
 func (m *Map) WithReaders(all ...mirrortext.Mirror) []mirrortext.Mirror {
 	all = slices.Clone(all)
