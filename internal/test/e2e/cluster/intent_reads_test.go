@@ -149,7 +149,8 @@ func (p *markReader) read(group string, topics []reachTopic) (reading, error) {
 	return got, errors.Join(faults...)
 }
 
-var refusalsOfAgents = []error{kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.KafkaStorageError}
+// refusalsOfAgents are the answers for a missing grant, a closed role at the bucket, and an agent without the role.
+var refusalsOfAgents = []error{kerr.TopicAuthorizationFailed, kerr.UnknownTopicOrPartition, kerr.KafkaStorageError, kerr.PolicyViolation}
 
 // produce tries once to write a mark.
 func (p *markReader) produce(account playedAccount, topic, mark string) (accepted bool, err error) {
