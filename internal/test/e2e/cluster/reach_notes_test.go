@@ -56,6 +56,12 @@ func (told telling) says(change string, a attempt) bool {
 	return told.saysGrant(change, a, false) || told.saysRole(change, a)
 }
 
+// coversClosedRole reports whether a text says that a role is closed, or need not. A diff can't know whether apply will have the
+// credentials to open the role.
+func (told telling) coversClosedRole() bool {
+	return told.by == "diff" || containsAny(told.text, " is closed", " is still closed")
+}
+
 // checkNotes compares a text with the change from one state to the present one. That includes a refused command, and a command that is
 // half done.
 func (w *reachWorld) checkNotes(before *reachState, told telling) error {
@@ -83,7 +89,7 @@ func (w *reachWorld) checkNotes(before *reachState, told telling) error {
 			fault("%s was said to be gained, but isn't", a)
 		case has && (told.saysGrant("loses", a, true) || told.saysRole("loses", a)):
 			fault("%s was said to be lost, but isn't", a)
-		case w.now.obstacle(a) == roleClosed && told.saysGrant("gains", a, false) && !w.isClosed(before, a) && !strings.Contains(told.text, " is closed"):
+		case w.now.obstacle(a) == roleClosed && told.saysGrant("gains", a, false) && !w.isClosed(before, a) && !told.coversClosedRole():
 			fault("%s was said to be gained, and not that its role is closed", a)
 		}
 	}
