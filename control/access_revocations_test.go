@@ -168,7 +168,7 @@ func TestAnOwnersGrantChangesNoRevocation(t *testing.T) {
 	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
 	w.revoke("prod")
 	w.apply("was revoked", ownersChange(putOf(&controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})))
-	if w.revoke("prod"); w.revocations(access.Rights{Admin: true}) != "prod 1 1;" {
+	if w.revocations(access.Rights{Admin: true}) != "prod 1 1;" {
 		t.Errorf("an undo would give back %q", w.revocations(access.Rights{Admin: true}))
 	}
 }
@@ -196,7 +196,7 @@ func TestAnUndoGivesOnlyWhatTerraformStillGives(t *testing.T) {
 	undo := restorationOfGroup("bi", "")
 	undo.GetRestoreGroup().KeepRoles = true
 	w.change("", undo)
-	w.allows("bi", "bi-agents[fetch] read", "--role produce")
+	w.allows("bi", "bi-agents[fetch] read", "--access produce")
 }
 
 func TestNoNarrowerOrUnaskedGrantHidesAnEnd(t *testing.T) {

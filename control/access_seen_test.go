@@ -36,7 +36,10 @@ func TestAChangeThatWasPlannedForOtherGrantsFails(t *testing.T) {
 	invitation := invitationOf("secret", "prod", "orders", &controlpb.CloudAccount{Cloud: access.CloudAWS, Id: "222222222222"})
 	invitation.Admin, invitation.GetInvite().Request.Was = true, seen(0)
 	w.do(conflict, invitation)
-	put("", seen(w.s.DescribeAccessConfig().GetRevocations()[0].GetAt()))
+	revoked := w.s.DescribeAccessConfig().GetRevocations()[0].GetAt()
+	put("was revoked", seen(revoked))
+	invitation.GetInvite().Request.Was = seen(revoked)
+	w.do("", invitation)
 
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "prod-orders"}})
 	w.grant("prod", "payroll")

@@ -19,7 +19,7 @@ var withoutWarning = map[string]string{
 	"it limits one request or one value": `MaxTopicPartitions MaxTopicConfigBytes MaxOffsetMetadata MaxTransactionTime MaxLosers MaxExtentBytes
 		MaxAddress MaxAgent MaxChain MaxDecisions MaxFreshness MaxGap MaxGroupName MaxIdentity MaxInt32 MaxInt64 maxAudiences maxClusterID
 		maxExternalID maxFileFaults maxFilterBytes maxLabelBytes maxLongText maxMirrorOffset maxPrefix maxPrefixes maxRegion maxResourceBytes
-		maxShareRoles maxShortText maxSourceBytes maxTokenLife MaxInt MaxSkip maxPatternReaders`,
+		maxShareRoles maxTablesHash maxShortText maxSourceBytes maxTokenLife MaxInt MaxSkip maxPatternReaders`,
 	"it limits one topic or consumer group":           `MaxGroupBytes MaxShareGroupMembers MaxShareGroupTopics MaxOfSource MaxOfTopic`,
 	"only the person who adds one more is refused":    `maxOwnerFilterBytes maxWaitingRequests maxGuestUsers MaxPatterns MaxRegistries`,
 	"it limits owners, and an operator may exceed it": `maxTopics maxPartitions`,

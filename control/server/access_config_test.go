@@ -432,7 +432,7 @@ func TestHeartbeatsCarryTheAccessConfig(t *testing.T) {
 		}
 		return strings.Join(out, ", ")
 	}
-	const both = "default at mem://  [], secret at mem://secret r [{prod produce arn:aws:iam::111111111111:role/p x}]"
+	const both = "default at mem://  [], secret at mem://secret r [{prod produce arn:aws:iam::111111111111:role/p x }]"
 	if got := said(w.prod.grant.Shares); got != both {
 		t.Errorf("login tells %s", got)
 	}
