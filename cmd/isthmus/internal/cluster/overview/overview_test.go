@@ -38,6 +38,8 @@ func (*cluster) ListMirrors(context.Context, string) (*controlpb.ListMirrorsResp
 	return &controlpb.ListMirrorsResponse{}, nil
 }
 
+func (*cluster) Rights(context.Context) (r client.Rights, _ error) { return r, nil }
+
 func (c *cluster) Reminders(context.Context) (client.Reminders, error) { return c.reminders, nil }
 
 func (c *cluster) Status(context.Context) (client.Status, error)              { return c.status, nil }
