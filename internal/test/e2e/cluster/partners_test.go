@@ -305,7 +305,7 @@ func TestAnOwnerChangesTerms(t *testing.T) {
 
 	nobody := *w.owner
 	nobody.env = append(nobody.env[:len(nobody.env):len(nobody.env)], "ISTHMUS_IAM_ENDPOINT=http://127.0.0.1:1", "AWS_MAX_ATTEMPTS=1")
-	nobody.types("", "revoke analytics --topic checkouts", 1, "is still open")
+	nobody.types("", "revoke analytics --topic checkouts", 0, "is still open", "isthmus share role --group analytics")
 	w.owner.runs("access -o json", "open_roles")
 	w.owner.runs("revoke analytics --topic checkouts -o json", "close the role analytics/produce")
 	w.owner.types("", "invite create analytics --topic carts --access write --print sh", 1, "is still closed", "isthmus share role --group analytics")

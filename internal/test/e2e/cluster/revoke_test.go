@@ -66,7 +66,7 @@ func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
 	t.Parallel()
 	shop, acme := withFilteredPartner(t)
 	for _, line := range []string{"mirror list", "mirror describe orders-for-acme", "topic describe orders-for-acme"} {
-		shop.runs(line+" -o json", `"readers":["acme"]`)
+		shop.runs(line+" -o json", `"readers":["acme","shop"]`)
 		if said := acme.runs(line + " -o json"); strings.Contains(said, "readers") {
 			t.Errorf("a reader gets a list of readers, which can't be complete: %s", said)
 		}
@@ -91,7 +91,7 @@ func TestALeftoverRoleReadsNoMirror(t *testing.T) {
 	shop.runs("topic create news --share for-acme")
 	shop.runs("grant create --group acme --access read --topic news")
 	for _, line := range lists {
-		if said := shop.runs(line + " -o json"); strings.Contains(said, `"readers":["acme"]`) {
+		if said := shop.runs(line + " -o json"); strings.Contains(said, `"readers":["acme"`) {
 			t.Errorf("%s counts a group without a grant for the mirror:\n%s", line, said)
 		}
 	}
@@ -121,7 +121,7 @@ func TestRevokeAndItsUndo(t *testing.T) {
 		t.Errorf("the undo has opened a role that no grant needs:\n%s", said)
 	}
 	acme.runs("whoami", "member acme")
-	shop.runs("invite list", "a newer grant")
+	shop.runs("invite list", "joined")
 	shop.types("", "revoke acme --undo", 1, "knows nothing")
 	eventually.Succeeds(t, "acme reads again", func() error {
 		return acme.check(docpage.Command{Text: "isthmus consume orders-for-acme", Comment: `prints: {"id":1}`})

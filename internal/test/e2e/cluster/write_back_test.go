@@ -12,7 +12,7 @@ func TestAPartnerReadsQueriesAndWritesBackAfterOneJoin(t *testing.T) {
 	shop, acme := startShop(t)
 	code := shop.runs("invite create acme --account acme --topic orders --topic orders:table --topic scores:write --yes",
 		"the topic scores", "the table of orders")
-	acme.runs("join --yes "+invitationText.FindString(code), "read orders", "write scores", "role for tables")
+	acme.runs("join --yes "+invitationText.FindString(code), "read orders", "write to scores", "role for tables")
 	acme.gets("consume orders", "globex")
 	acme.gets("table list", "orders")
 	acme.types(`{"order":1,"score":0.9}`+"\n", "produce scores", 0)
