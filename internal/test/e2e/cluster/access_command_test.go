@@ -189,7 +189,7 @@ func TestGrantAgain(t *testing.T) {
 		return code == 0
 	})
 	eventually.True(t, "the grant has ended", func() bool {
-		return strings.Contains(l.operate("access", "events", "--group", "etl"), "grant etl-fetch-default expired at")
+		return strings.Contains(l.operate("access", "events", "--group", "etl"), "grant etl-fetch-default expired on")
 	})
 	l.prints(create+"events", "created grant etl-fetch-default\n", "replaces the grant etl-fetch-default that expired")
 	l.prints("access events", "etl-fetch-default", "never")

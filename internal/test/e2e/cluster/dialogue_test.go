@@ -32,7 +32,7 @@ func (d *desk) checkHints(line, stdout, stderr string) {
 		stdout = ""
 	}
 	for _, found := range hint.FindAllStringSubmatch(stdout+stderr, -1) {
-		if !strings.Contains(found[1], "ISTHMUS_PLAY=") {
+		if !strings.Contains(found[1], "ISTHMUS_PLAY=") && found[1] != "(try:" { // that is --help, which needs no cluster
 			d.t.Errorf("isthmus %s advises %q without the account", line, found[0])
 		}
 	}
@@ -157,6 +157,7 @@ func TestAdviceNamesThePlayground(t *testing.T) {
 	d.types("", "why orders --group ads", 1, "ISTHMUS_PLAY=shop isthmus invite create ads")
 	d.runs("invite create ads --account ads --topic orders --yes")
 	d.runs("invite create ads --account ads --share default --name all --yes")
-	d.runs("invite create ads --account ads --topic orders --keep id --yes", "ISTHMUS_PLAY=shop isthmus invite create ads --topic orders --keep id")
+	d.runs("invite create ads --account ads --topic orders --keep id --yes")
+	d.types("", "grant create --group ads --access read --topic orders", 1, "ISTHMUS_PLAY=shop isthmus invite create ads --topic orders --widen-filters")
 	d.playing("ads").types("", "consume orders", 1, "run ISTHMUS_PLAY=ads isthmus join", "  ISTHMUS_PLAY=shop isthmus invite create")
 }
