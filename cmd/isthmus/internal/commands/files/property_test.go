@@ -39,9 +39,9 @@ func randomFile(r *rand.Rand, authority []byte, round int) string {
 	}
 	documents = append(documents, fmt.Sprintf("groups: [{name: makers}]\nsubjects: [{group: makers, name: common, %s}, {group: makers, compatibility: %s}]\n", history(1), one("default", "backward", "full")))
 	var topics []string
-	for _, s := range []string{"a", "b"} {
+	for _, s := range []string{"a", "b"} { // not at a cloud, where grants would need roles
 		role := "roles: [{group: outside, role: " + one("read", "jobs") + ", role_arn: 'arn:aws:iam::111111111111:role/" + one("x", "y") + "'}]"
-		if !add("shares", "name: %s, bucket: 's3://bucket-%[1]s?endpoint=http://127.0.0.1:1'%s", s, maybe("region: eu-west-1")+maybe("owner: "+text())+maybe(role)) {
+		if !add("shares", "name: %s, bucket: 'mem://bucket-%[1]s'%s", s, maybe("region: eu-west-1")+maybe("owner: "+text())+maybe(role)) {
 			continue
 		}
 		for i, name := range []string{s + "-1", s + ".2"} {
@@ -101,9 +101,9 @@ func TestExportApplyExport(t *testing.T) {
 			copied := c.file("copy", c.says("export -o "+[]string{"table", "json"}[seed%2]))
 			c.says("diff -f " + copied)
 			for _, from := range []string{file, copied} {
-				empty := startCluster(t)
+				empty := startCluster(t).as("admin") // apply reads the grants again after the first binding
 				empty.says("apply -f " + from)
-				if again := empty.as("admin").says("export"); again != exported || empty.as("admin").ids() != c.ids() {
+				if again := empty.says("export"); again != exported || empty.ids() != c.ids() {
 					t.Fatalf("the file\n%s\ngave\n%s\nbut %s gives an empty cluster\n%s", text, exported, from, again)
 				}
 			}
