@@ -287,10 +287,11 @@ func (m *Map) outlasts(u use) bool {
 	return role != "" && !m.closed[u] && !granted && !byWorkers && !lacksKeys
 }
 
-// Revoked returns when a group was revoked. That no longer counts once the group has a grant again.
+// Revoked returns when a group was revoked. That no longer counts once the group has a grant again, or while it needs none.
 func (m *Map) Revoked(group string) (at time.Time, revoked bool) {
 	i := slices.IndexFunc(m.Revocations, func(r client.Revocation) bool { return r.Group == group })
-	if i < 0 || m.Revocations[i].Lifted || slices.ContainsFunc(m.Grants, func(g client.AccessGrant) bool { return g.Group == group }) {
+	hasGrant := func(g client.AccessGrant) bool { return g.Group == group }
+	if i < 0 || m.Revocations[i].Lifted || m.Unenforced || slices.ContainsFunc(m.Grants, hasGrant) {
 		return at, false
 	}
 	return m.Revocations[i].At, true
