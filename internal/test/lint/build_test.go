@@ -13,7 +13,7 @@ import (
 
 // stateCompilers are the packages of the program that mention a type which leads to control.State.
 var stateCompilers = []string{
-	"cmd/isthmus/internal/commands/run", "cmd/isthmus/internal/change/reconcile", "control", "control/node", "control/raft", "control/server",
+	"cmd/isthmus/internal/change/reconcile", "cmd/isthmus/internal/commands/run", "control", "control/node", "control/raft", "control/server",
 	"control/tunnel",
 }
 
