@@ -28,12 +28,15 @@ func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
 	f.LeaveOutDefaults()
 }
 
-// isDerived reports whether a role is as commands make it for a grant.
+// isDerived reports whether a role is as commands make it for a grant, or have closed it since.
 func (x *Cluster) isDerived(r *role) bool {
 	if x.granted == nil {
 		x.granted = map[id]bool{}
 		for _, g := range slices.Concat(x.Grants, x.Offers) {
 			x.granted[roleID(g.Share, g.Group, g.Access)] = true
+		}
+		for _, c := range x.ClosedRoles { // its grants have gone, and an empty cluster would name a role that doesn't exist
+			x.granted[roleID(c.Share, c.Group, c.Role)] = true
 		}
 	}
 	usual := cloudsetup.BucketRoleName(client.BucketRoleFacts{Cluster: x.Status.Cluster, Share: client.Share{Name: r.share}, Group: r.Group, Access: r.Role.Role})
