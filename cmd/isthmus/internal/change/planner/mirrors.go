@@ -9,7 +9,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/dustin/go-humanize"
 
@@ -25,7 +24,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
-	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -374,17 +372,13 @@ func (p *Plan) dropCopiersGrant(mirror, share string) {
 	}
 }
 
-// agentsLearn is two of the agents' polls. Until an agent learns of a change, it stores objects by the old filter. The control plane refuses
-// those, but the partner's role can read them. So a plan doesn't go on, or report success, before then.
-const agentsLearn = time.Second
-
 func (p *Plan) changeMirror(phase int, text string, r *controlpb.ChangeMirrorRequest) {
 	p.add(phase, p.checked(setup.Step{Text: text, Commands: setup.ChangesMirror(r), Run: func() error {
 		if err := mirrors.Change(p.O, r); err != nil {
 			return fmt.Errorf("change mirror %s: %w", cmp.Or(r.GetDelete(), r.GetCreate().GetTopic(), r.GetAlter().GetTopic()), err)
 		}
 		if r.GetAlter().GetTrim() || r.GetDelete() != "" {
-			sched.Pause(p.O.Life, agentsLearn)
+			mirrors.AwaitAgents(p.O)
 		}
 		return nil
 	}}))

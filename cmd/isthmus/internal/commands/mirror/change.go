@@ -96,6 +96,9 @@ it deletes, and asks on a terminal.
 				noteRegistry(o, m, s.group)
 			}
 		}
+		if trim {
+			mirrors.AwaitAgents(o)
+		}
 		shown, err := readAgain(o, args)
 		if err != nil {
 			return fmt.Errorf("the mirrors are altered, but can't be read again: %w", err)
