@@ -73,7 +73,7 @@ func TestAStoredClusterKeepsTheAccessOfItsGroups(t *testing.T) {
 	l.addAgent("prod-1", "prod", rolesOf("produce"))
 	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
 	l.addAgent("etl-1", "etl", rolesOf("fetch"))
-	l.create("later", 1)
+	l.operate("topic", "create", "later")
 	l.produce(l.client("prod"), texts("later", "a")...)
 	if got := l.consume("later"); got != "a\n" {
 		t.Errorf("read %q", got)

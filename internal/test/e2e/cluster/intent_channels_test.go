@@ -328,6 +328,11 @@ func (w *intentWorld) file(x wish) bool {
 		flags = append(flags, "--prune")
 	}
 	w.prepare(x)
+	// An entry of partners creates no topic, because files have entries for those.
+	target := map[bool]string{true: intentTargets[0], false: x.topic}[x.atOnce]
+	if _, exists := w.reader.written[target]; !exists && (x.write || x.atOnce) {
+		w.shop.runs("topic create --partitions 1 " + target)
+	}
 	wanted, _ := w.model().after(x)
 	w.saveFile(wanted, x)
 	granted := w.apply(flags...)

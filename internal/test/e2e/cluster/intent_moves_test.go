@@ -58,8 +58,8 @@ type card struct {
 var intentDecks = map[string][]card{
 	"mirrors": {
 		{addFiltered, byScript}, {addEarly, byScript}, {fixEarly, byCommand}, {joinCluster, byCommand},
-		{dropFilter, unconfirmed(byCommand)}, {addTypo, byScript}, {fixTypo, byCommand}, {addTable, byCommand}, {narrow, byNo},
-		{dropFilter, unconfirmed(byScript)}, {narrow, byCommand}, {widen, byScript}, {shift, byYes},
+		{dropFilter, unconfirmed(byScript)}, {addTypo, byScript}, {fixTypo, byCommand}, {addTable, byCommand}, {narrow, byNo},
+		{narrow, byCommand}, {widen, byScript}, {shift, byYes},
 		{renewOne, afterItsEnd}, {revokeAll, byCommand}, {addRevoked, byCommand}, {undoRevoke, byCommand}, {removeOne, byCommand},
 		{mix, byCommand},
 	},
@@ -92,8 +92,8 @@ var intentDecks = map[string][]card{
 		{addDirect, byScript}, {joinCluster, byCommand},
 		{addDirect, byGrant}, {addTable, withoutCloud}, {removeWay, withoutCloud}, {removeOne, byGrantDelete}, {addDirect, byRequest},
 		{removeOne, byGrantDelete}, {addDirect, byEntries}, {addEmpty, byGrant}, {removeOne, byCommand}, {replace, byGrant},
-		{conflict, byRequest}, {conflict, byEntries}, {addFiltered, byRequest}, {narrow, byAlter}, {widen, byAlter}, {removeOne, byCommand},
-		{dropFilter, byCommand}, {removeLast, byGrantDelete}, {addAgain, byCommand},
+		{conflict, byRequest}, {dropFilter, unconfirmed(byCommand)}, {conflict, byEntries}, {addFiltered, byRequest}, {narrow, byAlter}, {widen, byAlter},
+		{removeOne, byCommand}, {dropFilter, byCommand}, {removeLast, byGrantDelete}, {addAgain, byCommand},
 	},
 	"writing": {
 		{addFiltered, byScript}, {joinCluster, byCommand},

@@ -50,7 +50,7 @@ var reachDeck = []reachMove{
 		return w.applyFile(w.shop, group+"-filed", g)
 	}},
 	{"invite to a table", nil, func(w *reachWorld, group string) moveResult {
-		return w.invite(group, "--access table --topic "+drawn(w, w.topics...).name)
+		return w.invite(group, "--access table --topic "+drawn(w, reachSources...))
 	}},
 	{"grant alter", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
 		return w.change("grant alter %s %s", w.someGrant(group).Name, drawn(w, "--topic orders", "--topic prices", "--prefix ord", "--until 7d"))
@@ -203,7 +203,7 @@ func (w *reachWorld) giveBackWithoutCloud(group string) moveResult {
 
 // submitForm creates or ends a grant in the console.
 func (w *reachWorld) submitForm(group string) moveResult {
-	form, values := "grant", url.Values{"group": {group}, "topic": {drawn(w, reachSources...)}, "access": {drawn(w, "fetch", "table")}, "until": {"30d"}}
+	form, values := "grant", url.Values{"group": {group}, "topic": {"prices"}, "access": {drawn(w, "fetch", "table")}, "until": {"30d"}}
 	if w.random.IntN(4) == 0 {
 		name := w.someGrant(group).Name
 		form, values = "end", url.Values{"grant": {name}, "confirm": {name}}
