@@ -99,7 +99,7 @@ var intentDecks = map[string][]card{
 		{addFiltered, byScript}, {joinCluster, byCommand},
 		{writeBack, byCommand}, {renewAll, afterItsEnd}, {repeat, byFile}, {addEmpty, byFile}, {writeBack, byFile}, {revokeAll, byCommand},
 		{undoRevoke, byCommand}, {addTable, byCommand}, {removeWay, byCommand}, {removeOne, byCommand}, {removeOne, byCommand},
-		{removeLast, byCommand}, {addAgain, byCommand}, {addAtOnce, byFile},
+		{removeLast, byCommand}, {addAgain, byCommand}, {addAtOnce, byCommand},
 	},
 	intentServers: {
 		{addDirect, byCommand}, {joinCluster, byCommand},
@@ -267,10 +267,10 @@ func (m intent) kindOfGiving(x wish) string {
 	case x.table || (old.table && x.end != 0): // would the table's end change too?
 	case had && x.copied == old.copied && !hides && !shows && x.end == 0 && old.end != usualEnd && old.reads():
 		return repeat
-	case next.mixes():
-		return mix
 	case old.isFilter() && !x.copied:
 		return dropFilter
+	case next.mixes():
+		return mix
 	case !m.reachesBucket() && !had && !x.copied && m.has(topicTerm.isFilter):
 		return addBeside
 	case m.reachesBucket() && next.has(isDirect) && next.has(func(t topicTerm) bool { return t.copied }): // the decks leave that out
