@@ -38,6 +38,7 @@ func (w *world) run(c agent.Config) <-chan error {
 func TestAgentStartsWithTheBucketAndOutlastsTheControlPlane(t *testing.T) {
 	w := newWorld(t)
 	control := w.diskless("a")
+	control.TrustAgents = true
 	_, stop := w.deploy(control)
 	var pages []string
 	for _, role := range []string{"produce", "fetch", "jobs"} {
