@@ -154,7 +154,7 @@ type spareMirror struct{ name, creation string }
 func (w *intentWorld) spareMirror(x wish) spareMirror {
 	w.needShare(spareShare)
 	name := w.newName("spare")
-	return spareMirror{name, fmt.Sprintf("mirror create %s --from %s --share %s --yes", name, x.topic, spareShare)}
+	return spareMirror{name, fmt.Sprintf("mirror create %s --from %s --share %s --group shop --yes", name, x.topic, spareShare)}
 }
 
 // refusesWithGrant asks for a wish by a command, while the partner has a grant for a spare mirror.
