@@ -92,13 +92,11 @@ func (a *Agent) Session() (*client.Client, uint64) { return a.client, a.session.
 
 // loggedIn runs after every login. Before the agent has joined its group, only the first grant is used.
 func (a *Agent) loggedIn(life context.Context, g client.Grant) {
-	if a.group != nil {
-		a.stores.beginSession(g.Shares) // first, so that no segment of the new session is encrypted by what the last one knew
-	}
 	a.session.Store(g.Session)
 	if a.group != nil {
 		a.waitsFor("")
 		a.setUnreachable(life, loginPart, false)
+		a.stores.beginSession(g.Shares)
 		a.changeKeys(life, g.Keys)
 		a.setQuota(g.Quota, g.Agents)
 		a.membership.BeatNow() // ACLs may have changed while the agent had no session
