@@ -43,3 +43,25 @@ func TestRolesGetOnlyTheMethodsTheyNeed(t *testing.T) {
 		t.Error("the getter can also write")
 	}
 }
+
+// A control plane of version 0.6, which a restore may bring back, would acknowledge an encrypted segment and drop its secret.
+func TestANewSessionForgetsWhichSharesWereEncrypted(t *testing.T) {
+	share := client.Share{Name: "default", Bucket: "file://" + t.TempDir(), Encrypted: true}
+	s := agentWith(t, share).stores
+	encrypts := func() bool {
+		uploader, err := s.putter(t.Context(), share.Name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return uploader.Encrypted()
+	}
+	if !encrypts() {
+		t.Fatal("the share isn't encrypted")
+	}
+	if s.setShares(nil); !encrypts() {
+		t.Error("an upload under way is plain once the grant has ended")
+	}
+	if s.beginSession(nil); encrypts() {
+		t.Error("a new session still encrypts, although its control plane hasn't said so")
+	}
+}
