@@ -236,12 +236,13 @@ func TestI20NoFirstGrantForAPartOfAPlainShare(t *testing.T) {
 	w.expect("with a new partner", w.encrypted(), true)
 }
 
-func TestAGuestDoesNotWaitForEncryption(t *testing.T) {
+// The agents of a guest may have any identity, so they must not reach plain objects either.
+func TestI20AGuestWaitsForEncryptionToo(t *testing.T) {
 	w := newInviting(t)
 	w.s.access.NoteLogin("prod", olderLevel)
 	oneTopic := func(q *controlpb.InviteAccountRequest) { q.Grant.Topic = "salaries" }
 	w.do("would reach all topics", with(invitationOf("a", "acme", "payroll", awsAccount(3)), oneTopic))
-	w.do("", with(guestOf("b", "vendor", "payroll"), oneTopic))
+	w.do("would reach all topics", with(guestOf("b", "vendor", "payroll"), oneTopic))
 }
 
 func TestAPartnerThatWaitsWithoutAWorkerIsAProblem(t *testing.T) {

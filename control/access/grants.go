@@ -80,18 +80,10 @@ func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
 // checkRoomForGrant checks a grant and the limit on the number of grants, and changes nothing. Unlike roomForGrant, it doesn't add the
 // group's name to base.Names, a limited table that never frees a name.
 func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
-	return s.checkGrantFor(in, s.Guest(in.GetGroup()) != nil)
-}
-
-// checkGrantFor is checkRoomForGrant for a group that is a guest or not, or is about to become one.
-func (s *State) checkGrantFor(in *controlpb.Grant, guest bool) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch)); why.Code != 0 {
-		return why
-	}
-	if why := s.checkEncrypted(in); why.Code != 0 && !guest { // only the owner's agents have a guest's role
+	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch), s.checkEncrypted(in)); why.Code != 0 {
 		return why
 	}
 	if n := s.config.grants.Len() + s.config.offers.Len(); s.config.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {

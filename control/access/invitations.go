@@ -132,7 +132,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	}
 	i := p.invitation
 	_, named := s.names.IDs[i.group()]
-	if why = s.checkGrantFor(i.pb.GetGrant(), p.guest.mark != nil || s.Guest(i.group()) != nil); why.Code != 0 {
+	if why = s.checkRoomForGrant(i.pb.GetGrant()); why.Code != 0 {
 		return why
 	}
 	if p.guest.mark != nil {
@@ -216,7 +216,7 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 	if s.Guest(in.GetGroup()) != nil {
 		return p, base.Refuse(kafka.PolicyViolation, "group %q is a guest, which no account can join: choose another name for the group", in.GetGroup())
 	}
-	if why := cmp.Or(s.checkInvitedGrant(in), s.checkEncrypted(in), s.guardInvitation(in), checkAccount(r.GetAccount())); why.Code != 0 {
+	if why := cmp.Or(s.checkInvitedGrant(in), s.guardInvitation(in), checkAccount(r.GetAccount())); why.Code != 0 {
 		return p, why
 	}
 	group, share := in.GetGroup(), in.GetShare()
@@ -294,7 +294,7 @@ func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
 	case access != controlpb.RoleFetch && access != controlpb.RoleProduce && access != controlpb.AccessTable:
 		return base.Refuse(kafka.InvalidRequest, "access %.32q: an invitation is to fetch or to produce, or for the access table", access)
 	}
-	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
+	if why := cmp.Or(s.config.checkGrant(in, s.clock.Now(), s.rules()), s.checkEncrypted(in)); why.Code != 0 {
 		return why
 	}
 	g := s.config.grantNamed(in.GetName())
