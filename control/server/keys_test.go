@@ -137,6 +137,16 @@ func (s *entriesStream) Send(r *controlpb.EntriesResponse) error {
 	return nil
 }
 
+func TestStatusNamesAReaderThatWaitsWithoutAWorker(t *testing.T) {
+	t.Parallel()
+	w := newSecured(t)
+	send(t, w.prod.commits(t), w.prod.commit(1, w.at("events"), 1)) // without a secret
+	status, err := w.op.Status(t.Context())
+	if err != nil || !strings.Contains(strings.Join(status.Problems, "\n"), "can't read the older records of topic events") {
+		t.Errorf("the status has the problems %q, %v", status.Problems, err)
+	}
+}
+
 func TestOnlyAnAdminGetsASecretAndTheAuditRecordsIt(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)

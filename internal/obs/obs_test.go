@@ -56,6 +56,15 @@ func expect(t *testing.T, s *Server, path string, status int, text string) {
 	}
 }
 
+func TestTheServedGoroutinesHaveNoArguments(t *testing.T) {
+	s, err := Serve("127.0.0.1:0", NewRegistry(), func() error { return nil }, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close(context.Background())
+	expect(t, s, "/debug/pprof/goroutine?debug=2", 200, "obs.TestTheServedGoroutinesHaveNoArguments(...)")
+}
+
 func TestBusyPortNamesTheFlag(t *testing.T) {
 	first, err := Serve("127.0.0.1:0", NewRegistry(), func() error { return nil }, nil)
 	if err != nil {

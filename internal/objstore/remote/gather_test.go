@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/internal/gather"
@@ -22,6 +23,15 @@ func uploads(t *testing.T, serve http.HandlerFunc) (put func(body []byte) (*http
 	transport := server.Client().Transport.(*http.Transport)
 	pool := connections(DefaultLimits(), transport.TLSClientConfig.RootCAs)
 	t.Cleanup(pool.CloseIdleConnections)
+	conn, err := pool.DialContext(t.Context(), "tcp", server.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if conn.Close(); reflect.TypeOf(conn) != reflect.TypeOf(gather.Under(nil)) {
+		t.Fatalf("the transport dials a %T, which gathers nothing", conn)
+	}
+	sender := &Transport{}
+	sender.current.Store(pool)
 	writes = new(faultnet.Writes)
 	pool.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -33,7 +43,7 @@ func uploads(t *testing.T, serve http.HandlerFunc) (put func(body []byte) (*http
 			return nil, err
 		}
 		r.Header.Set("Expect", "100-continue") // as the AWS SDK does for large bodies
-		return pool.RoundTrip(gathered(r))
+		return sender.RoundTrip(r)
 	}, writes
 }
 
