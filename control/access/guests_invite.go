@@ -40,7 +40,7 @@ func AccountOfGuest(g *controlpb.InvitedGuest) *controlpb.CloudAccount {
 func (s *Reader) planGuest(by *controlpb.InvitationsCommand, r *controlpb.InviteAccountRequest) (p invitationPlan, why base.Status) {
 	in, now := r.GetGrant(), s.clock.Now()
 	group, rights := in.GetGroup(), Rights{Admin: by.GetAdmin(), Own: by.GetInvite().GetOwn()}
-	if why := cmp.Or(s.checkInvitedGuest(r), s.checkInvitedGrant(in), s.guardInvitation(in)); why.Code != 0 {
+	if why := cmp.Or(s.checkInvitedGuest(r), s.checkInvitedGrant(in), s.checkForAllShares(in, true), s.guardInvitation(in)); why.Code != 0 {
 		return p, why
 	}
 	use, have := s.useOf(group), s.Guest(group)
