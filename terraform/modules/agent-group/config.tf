@@ -1,7 +1,15 @@
 # The file that isthmus agent --config reads. Buckets and roles are not in it: the control plane sends them at login.
 
 locals {
-  listeners = merge(var.kafka_listeners, { default = merge(var.kafka, { logins = var.kafka_logins }) })
+  kafka_listeners = {
+    for name, l in var.kafka_listeners : name => {
+      port     = tonumber(l.port)
+      logins   = tolist(try(coalesce(l.logins), []))
+      tls_cert = tostring(try(l.tls_cert, null))
+      tls_key  = tostring(try(l.tls_key, null))
+    }
+  }
+  listeners = merge(local.kafka_listeners, { default = merge(var.kafka, { logins = var.kafka_logins }) })
 
   # Workers and mirror agents have no clients, so their port stays closed unless it has logins.
   serves_clients = length(setintersection(var.roles, ["produce", "fetch"])) + length(var.kafka_logins) > 0
@@ -29,8 +37,8 @@ locals {
     length(var.kafka_logins) == 0 ? {} : { kafka-logins = var.kafka_logins },
     length(local.sources) == 0 ? {} : { source = [for name, file in local.sources : "${name}=${file}"] },
     var.allow_plaintext_secrets ? { allow-plaintext-secrets = true } : {},
-    length(var.kafka_listeners) == 0 ? {} : {
-      listener = [for name, l in var.kafka_listeners : join(",", compact([
+    length(local.kafka_listeners) == 0 ? {} : {
+      listener = [for name, l in local.kafka_listeners : join(",", compact([
         "name=${name},address=0.0.0.0:${l.port}",
         length(l.logins) == 0 ? "" : "logins=${join(",", l.logins)}",
         l.tls_cert == null ? "" : "tls-cert=${l.tls_cert},tls-key=${l.tls_key}",

@@ -116,15 +116,15 @@ resource "aws_vpc_security_group_ingress_rule" "kafka" {
 }
 
 resource "aws_vpc_security_group_ingress_rule" "listener" {
-  for_each = { for pair in setproduct(keys(var.kafka_listeners), keys(var.kafka_client_security_group_ids)) : join("/", pair) => pair }
+  for_each = { for pair in setproduct(keys(local.kafka_listeners), keys(var.kafka_client_security_group_ids)) : join("/", pair) => pair }
 
   region                       = var.region
   security_group_id            = aws_security_group.agent.id
   description                  = "isthmus: Kafka clients of ${each.value[1]} at listener ${each.value[0]}"
   referenced_security_group_id = var.kafka_client_security_group_ids[each.value[1]]
   ip_protocol                  = "tcp"
-  from_port                    = var.kafka_listeners[each.value[0]].port
-  to_port                      = var.kafka_listeners[each.value[0]].port
+  from_port                    = local.kafka_listeners[each.value[0]].port
+  to_port                      = local.kafka_listeners[each.value[0]].port
 }
 
 resource "aws_vpc_security_group_ingress_rule" "listener_cidr" {

@@ -70,7 +70,7 @@ output "kafka_bootstrap" {
 
 output "listener_bootstraps" {
   description = "The same for each of kafka_listeners, by name; empty unless platform is ecs-fargate."
-  value       = { for name, l in var.kafka_listeners : name => "${local.kafka_host}:${l.port}" if local.fargate }
+  value       = { for name, l in local.kafka_listeners : name => "${local.kafka_host}:${l.port}" if local.fargate }
 }
 
 output "load_balancer" {
@@ -96,7 +96,7 @@ output "agent_yaml" {
     error_message = "The agents would serve everybody who reaches their port. Set kafka_logins = [\"scram\"]. To keep serving everybody, as before version 0.7, set kafka_logins = [\"none\"]."
   }
   precondition {
-    condition     = alltrue([for l in values(var.kafka_listeners) : length(l.logins) > 0])
+    condition     = alltrue([for l in values(local.kafka_listeners) : length(l.logins) > 0])
     error_message = "Each of kafka_listeners needs logins, such as logins = [\"scram\"]. To keep serving everybody, as before version 0.7, set logins = [\"none\"]."
   }
   precondition {

@@ -421,25 +421,24 @@ variable "kafka_logins" {
 }
 
 variable "kafka_listeners" {
-  description = "More listeners for Kafka clients, by name, each with its own port, ways to log in and PEM files for TLS."
-  type = map(object({
-    port     = number
-    logins   = optional(list(string), [])
-    tls_cert = optional(string)
-    tls_key  = optional(string)
-  }))
-  default = {}
+  description = "More listeners for Kafka clients, by name, each with its own port, its logins, and the PEM files tls_cert and tls_key for TLS."
+  type        = any # an object would drop misspelt attributes
+  default     = {}
 
+  validation {
+    condition     = alltrue([for l in var.kafka_listeners : length(setsubtract(keys(l), ["port", "logins", "tls_cert", "tls_key"])) == 0])
+    error_message = "A listener has only the attributes port, logins, tls_cert and tls_key."
+  }
   validation {
     condition     = length(var.kafka_listeners) <= 7 && alltrue([for name in keys(var.kafka_listeners) : name != "default" && can(regex("^[a-z0-9]([a-z0-9-]{0,13}[a-z0-9])?$", name))])
     error_message = "There are at most 7 listeners. Their names have up to 15 lower-case letters, digits and dashes, and none is default."
   }
   validation {
-    condition     = alltrue([for l in values(var.kafka_listeners) : l.port > 0 && l.port < 65536 && (l.tls_cert == null) == (l.tls_key == null)])
+    condition     = alltrue([for l in values(var.kafka_listeners) : try(l.port > 0 && l.port < 65536, false) && (try(l.tls_cert, null) == null) == (try(l.tls_key, null) == null)])
     error_message = "A listener has a port from 1 to 65535, and both tls_cert and tls_key or neither."
   }
   validation {
-    condition     = length(setsubtract(flatten(values(var.kafka_listeners)[*].logins), ["scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate", "none"])) == 0
+    condition     = length(setsubtract(flatten([for l in var.kafka_listeners : try(coalesce(l.logins), [])]), ["scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate", "none"])) == 0
     error_message = "logins are scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate and none."
   }
 }

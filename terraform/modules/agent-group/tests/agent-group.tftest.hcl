@@ -410,6 +410,18 @@ run "a_listener_without_logins" {
   expect_failures = [output.agent_yaml]
 }
 
+run "misspelt_logins_of_a_listener" {
+  command = plan
+
+  variables {
+    platform        = "ec2"
+    later_shares_of = ["111111111111"]
+    kafka_listeners = { a = { port = 9093, logins = ["scram"] }, b = { port = 9094, login = ["scram"] } }
+  }
+
+  expect_failures = [var.kafka_listeners]
+}
+
 run "workers_need_no_logins" {
   command = plan
 
