@@ -35,7 +35,7 @@ func checksTopics(t *testing.T, admin, owner, member sharingPerson) {
 	admin.fails(1, "topic create taps later", "not tried: later")
 	admin.fails(2, "topic delete taps --now false", "value of a flag")
 	admin.fails(1, "grant create --group ads --access read --share clicks --topic taps --topic hidden", "topic hidden is in share default, not in clicks")
-	admin.fails(1, "grant create --group ads --access read --topic _", "not a valid topic name")
+	admin.fails(2, "grant create --group ads --access read --topic _", "--topic is empty")
 	admin.says("grant create --group etl --access READ --topic taps --topic carts,hidden", "topic taps is in share clicks")
 	admin.says("grant create w --group etl --access write --topic taps --topic carts")
 	admin.fails(1, "grant alter w --topic hidden", "keeps its share")

@@ -50,7 +50,9 @@ func (d *desk) types(typed, line string, code int, words ...string) string {
 	got := p.wait()
 	said := p.stdout.String() + p.stderr.String()
 	d.t.Logf("$ isthmus %.150s\n%s", line, said)
-	if got != code || slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(said, word) }) {
+	unwrapped := strings.Join(strings.Fields(said), " ")
+	lacks := func(word string) bool { return !strings.Contains(said, word) && !strings.Contains(unwrapped, word) }
+	if got != code || slices.ContainsFunc(words, lacks) {
 		d.t.Fatalf("exit code %d, want %d and the words %q", got, code, words)
 	}
 	if found := dialogue.FindString(p.stdout.String()); found != "" {

@@ -216,7 +216,7 @@ func checksMirrors(t *testing.T, admin, owner, member sharingPerson) {
 	if strings.Count(printed, `resource "aws_iam_role" `) < 2 || strings.Count(printed, `resource "aws_iam_openid_connect_provider" `) != 1 {
 		t.Errorf("want several roles and one provider:\n%s", printed)
 	}
-	admin.says("mirror create --from views --share eu --bucket s3://acme-eu --region eu-west-1 --group far --bucket-role none --wait 0", "created mirror views-eu")
+	admin.says("mirror create --from views --share eu --bucket s3://acme-eu --region eu-west-1 --group far --jobs-group far --bucket-role none --wait 0", "created mirror views-eu")
 	admin.says("share describe eu", "s3://acme-eu", "eu-west-1")
 	admin.says("revoke export --access mirror", "bindings: export", "stay as they are")
 }

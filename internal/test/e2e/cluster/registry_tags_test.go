@@ -44,6 +44,7 @@ func TestTablesFiltersAndContractsReadOutsideTags(t *testing.T) {
 	for _, g := range []client.AccessGrant{
 		{Name: "write", Group: "prod", Share: "default", Access: "produce", Create: true},
 		{Name: "tables", Group: "maintenance", Share: "default", Access: "jobs"},
+		{Name: "erase", Group: "maintenance", Share: "out", Access: "jobs"},
 		{Name: "read", Group: "analytics", Share: "out", Access: "fetch"},
 	} {
 		l.must(operator.PutGrant(l.ctx, g))

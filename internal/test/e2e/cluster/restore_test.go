@@ -44,7 +44,10 @@ func restoreAuthority(t *testing.T, withKey, fromBackup bool) {
 	if err := l.dialControl().CreateUser(l.ctx, "alice", []string{"prod"}, "secret"); (err == nil) != withKey {
 		t.Fatalf("the first user gets %v", err)
 	}
-	restore := []string{"control", "restore", "--bucket", l.bucket, "--data-dir", filepath.Join(l.dir, "restored"), "--secrets-key", key, "-o", "json"}
+	restore := []string{"control", "restore", "--bucket", l.bucket, "--data-dir", filepath.Join(l.dir, "restored"), "-o", "json"}
+	if withKey {
+		restore = append(restore, "--secrets-key", key)
+	}
 	if fromBackup {
 		backup := filepath.Join(l.dir, "backup")
 		l.operate("control", "backup", backup)

@@ -81,18 +81,18 @@ func TestALeftoverRoleReadsNoMirror(t *testing.T) {
 	t.Parallel()
 	shop, _ := withFilteredPartner(t)
 	shop.runs("grant delete acme-fetch-for-acme")
-	shop.runs("invite create acme --account acme --topic orders --yes")
-	for _, line := range []string{"access orders", "access review --share default", "status"} {
-		if said := shop.runs(line); strings.Contains(said, "bypass") {
-			t.Errorf("%s:\n%s", line, said)
-		}
-	}
 	lists := []string{"access orders", "access review --share default", "status", "mirror list", "mirror describe orders-for-acme", "topic describe orders"}
 	shop.runs("topic create news --share for-acme")
 	shop.runs("grant create --group acme --access read --topic news")
 	for _, line := range lists {
 		if said := shop.runs(line + " -o json"); strings.Contains(said, `"readers":["acme"`) {
 			t.Errorf("%s counts a group without a grant for the mirror:\n%s", line, said)
+		}
+	}
+	shop.runs("invite create acme --account acme --topic orders --yes")
+	for _, line := range []string{"access orders", "access review --share default", "status"} {
+		if said := shop.runs(line); strings.Contains(said, "bypass") {
+			t.Errorf("%s:\n%s", line, said)
 		}
 	}
 }

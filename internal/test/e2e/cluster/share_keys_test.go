@@ -43,7 +43,8 @@ func TestFirstRoleOfAShareIsMadeInTheBucketsAccount(t *testing.T) {
 	d := deskWithRealAccount(t)
 	startAccounts(d, "playground --accounts shop,analytics")
 	d = d.playing("shop")
-	d.runs("share create first --account 555555555555 --bucket s3://elsewhere?region=us-east-1")
-	d.runs("share create second --bucket s3://elsewhere?region=us-east-1")
+	for _, share := range []string{"first --account 555555555555", "second"} { // the shop's grants for all shares need roles there too
+		d.types("", "share create "+share+" --bucket s3://elsewhere?region=us-east-1", 1, "created share", "belongs in account 555555555555")
+	}
 	d.types("", "invite create analytics --account analytics --share second --yes", 1, "belongs in account 555555555555")
 }

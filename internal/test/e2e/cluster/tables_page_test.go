@@ -50,11 +50,11 @@ func TestFromATopicToSQL(t *testing.T) {
 
 	section, _, _ := strings.Cut(readPage(t, "docs/use/tables.md"), "\n## Columns")
 	steps := docpage.Commands(section)
-	if len(steps) != 5 || !strings.Contains(steps[4].Text, "FROM lake.orders.paid") {
+	if len(steps) != 4 || !strings.Contains(steps[3].Text, "FROM lake.orders.paid") {
 		t.Fatalf("the page's first section has the commands %+v", steps)
 	}
 	var settings string
-	for _, step := range steps[:4] {
+	for _, step := range steps[:3] {
 		settings = w.admin.runs(strings.TrimSuffix(strings.TrimPrefix(step.Text, "isthmus "), " --out lake.sql"))
 	}
 	setting := func(name string) string {

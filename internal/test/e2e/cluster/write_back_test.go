@@ -51,12 +51,12 @@ func TestAnInvitationIsForAllOfItsGroupsTopics(t *testing.T) {
 func TestDeletingAnUnusedInvitationLeavesNothing(t *testing.T) {
 	t.Parallel()
 	shop, acme := startShop(t)
-	shop.runs("invite create acme --account ads --topic orders --topic refunds --keep id --topic scores:write --yes")
-	shop.runs("invite delete acme")
-	shop.lacks("", "mirror list", "for-acme")
+	shop.runs("invite create lab --account ads --topic orders --topic refunds --keep id --topic scores:write --yes")
+	shop.runs("invite delete lab")
+	shop.lacks("", "mirror list", "for-lab")
 	shop.runs("access", "There are no partners")
-	acme.joins(shop.runs("invite create acme --account acme --topic orders --keep id --yes"))
-	acme.gets("consume orders-for-acme", `{"id":1}`)
+	acme.joins(shop.runs("invite create lab --account acme --topic orders --keep id --yes"))
+	acme.gets("consume orders-for-lab", `{"id":1}`)
 }
 
 func TestOnlyUntilChangesAnExpiry(t *testing.T) {
@@ -67,7 +67,7 @@ func TestOnlyUntilChangesAnExpiry(t *testing.T) {
 	if said := shop.runs("grant list --group acme -o json"); strings.Count(said, "2099-04-30T00:00:00Z") != 2 {
 		t.Errorf("both topics must have the first expiry:\n%s", said)
 	}
-	shop.runs("invite create acme --topic refunds --until 1s --yes")
+	shop.gets("invite create acme --topic refunds --until 3s --yes", "") // refused if the command takes longer
 	shop.gets("access", "expired")
 	shop.refuses("invite create acme --until 30d --yes", "refunds expired before the rest")
 }
