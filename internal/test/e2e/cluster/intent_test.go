@@ -161,17 +161,12 @@ func (w *intentWorld) rebuild() {
 			w.drawPassword(wish{verb: renew})
 		case group == w.partner && len(w.model().terms) == 0:
 			w.models[0].joined = false
-		case w.servers != nil, group == w.partner && w.needsPlainEntries(): // apply prints no secret, and none for plain entries
+		case w.servers != nil: // apply prints no secret
 			w.join(group, w.newCode(group))
 		default:
 			w.join(group, invitationText.FindString(code))
 		}
 	}
-}
-
-// needsPlainEntries reports whether the partner has only one of a mirror and its table, which an entry of partners can't say.
-func (w *intentWorld) needsPlainEntries() bool {
-	return w.model().has(func(t topicTerm) bool { return t.copied && t.hadTable && (t.tableOnly || !t.table) })
 }
 
 func (w *intentWorld) setTablesFreshness(freshness string) {

@@ -133,7 +133,7 @@ func (p *Plan) checkBindings(w wantedGrant) error {
 	own := slices.DeleteFunc(slices.Clone(p.was.Bindings), func(b client.Binding) bool { return b.Group != w.Group })
 	// The control plane adds the role to the binding that an invitation has made.
 	getsRole := func(b client.Binding) bool {
-		return slices.Contains(b.Roles, w.Access) || strings.HasPrefix(b.Name, w.Group+"-agents")
+		return slices.Contains(b.Roles, w.Access) || slices.Contains(p.was.Files.GetInvitedBindings(), b.Name)
 	}
 	if len(own) > 0 && !slices.ContainsFunc(own, getsRole) {
 		return fmt.Errorf("no binding lets the agents of %s %s topics. An admin first runs: isthmus binding alter %s --roles %s,%s",

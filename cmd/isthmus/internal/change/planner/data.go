@@ -14,11 +14,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// planTopics creates the missing topics that the partner shall write to. A file declares its topics itself.
+// planTopics creates the missing topics that the partner shall write to.
 func (p *Plan) planTopics(context.Context) error {
 	for _, w := range p.wanted {
 		_, exists := p.next.Topic(w.Topic)
-		if exists || !w.named || w.Access != controlpb.RoleProduce || w.Topic == "" || w.Prefix || w.Create || p.wish.Declared {
+		if exists || !w.named || w.Access != controlpb.RoleProduce || w.Topic == "" || w.Prefix || w.Create {
 			continue
 		}
 		p.next, p.newTopics = p.next.With(p.Facts(), topic.Topic{Name: w.Topic, Share: w.Share}), append(p.newTopics, w.Topic)

@@ -141,6 +141,9 @@ func (p *Plan) IsFinal() bool {
 // Changes returns the names of the partner's grants and mirrors that the plan changes or deletes.
 func (p *Plan) Changes() []string { return p.changed }
 
+// NewTopics returns the missing topics to write that the plan creates.
+func (p *Plan) NewTopics() []string { return p.newTopics }
+
 // Facts returns the facts about access after the plan.
 func (p *Plan) Facts() reach.Facts { return p.next.Reach.Facts }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -169,6 +170,11 @@ func (p *Plan) Note(o *cli.Operator) {
 	for _, i := range p.deadLines() {
 		note("the invitation code of %s no longer works, and nobody has joined; this prints a new one: isthmus invite create %[1]s --account %s",
 			i.Grant.Group, i.Account.ID)
+	}
+	for _, g := range p.groupsWithoutLogin() {
+		if !slices.ContainsFunc(p.Partners, func(x *Partner) bool { return x.entry == g }) {
+			note("nobody can log in for group %s; this prints an invitation code: isthmus invite create %[1]s --account %s", g.Name, g.Account.ID)
+		}
 	}
 	for _, command := range p.missingServers() {
 		note("a server has not joined; this prints its code: %s", command)

@@ -156,6 +156,9 @@ func (x *partnerTopic) complete(p *Plan, old object) error {
 	if x.share == "" { // a removal deletes the mirror that an entry for its table names
 		x.share = p.labels.lastShareOf(x)
 	}
+	if x.share == "" {
+		x.share = p.shareForNewTopic(x.name)
+	}
 	x.owned = p.options.Adopt || (exists && p.labels.isOurs(was)) || (!exists && !p.labels.onlyNames(x))
 	account := cmp.Or(p.partners.accounts[x.group], x.account)
 	p.partners.accounts[x.group] = account
@@ -184,6 +187,21 @@ func (x *partnerTopic) complete(p *Plan, old object) error {
 		return x.Faultf("name", "this is a mirror of %s: name that topic with its filter, or give the mirror with an entry of grants", source.Mirror.From)
 	}
 	return nil
+}
+
+// shareForNewTopic returns the share in which the planner creates a topic that a partner writes to, as for isthmus invite create.
+// It returns "" if no partner does.
+func (p *Plan) shareForNewTopic(name string) string {
+	beside, written := p.partners.written[name]
+	if !written {
+		return ""
+	}
+	for _, t := range beside {
+		if share := cmp.Or(t.Share, p.after.shareOf(t.Name)); share != "" {
+			return share
+		}
+	}
+	return topic.DefaultShare
 }
 
 // keepOmitted leaves a mirror its group and format, and the order of its lists.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Partner is the change of one partner's terms.
@@ -33,7 +35,8 @@ type Partner struct {
 	Printed string `json:"printed,omitempty"` // commands for roles, which somebody must still run
 
 	wish    planner.Wish
-	changes []*Change
+	entry   object    // the first that concerns it
+	changes []*Change // none if plain entries give its access, so that it needs only an invitation
 }
 
 // knownPartners is what a plan knows about partners beyond its objects. It is empty if the files have none, and never had.
@@ -41,16 +44,17 @@ type knownPartners struct {
 	planner   planner.Planner
 	view      *mirrors.Cluster
 	terms     map[string]partners.Terms
-	accounts  map[string]client.Account       // that the files name
-	guests    map[string]*client.InvitedGuest // that the files name
-	ends      map[string]time.Time            // see defaultEnd
-	servers   map[string][]string             // that the files name
-	bound     map[string]bool                 // the groups that have a binding, as far as the caller sees
-	regranted map[string]bool                 // the groups whose grants plain entries change
+	accounts  map[string]client.Account             // that the files name
+	guests    map[string]*client.InvitedGuest       // that the files name
+	ends      map[string]time.Time                  // see defaultEnd
+	servers   map[string][]string                   // that the files name
+	bound     map[string]bool                       // the groups that have a binding, as far as the caller sees
+	written   map[string][]clusterfile.PartnerTopic // by topic: all topics of the first partner who writes to it
+	regranted map[string]bool                       // the groups whose grants plain entries change
 }
 
 // readPartners adds to the cluster's objects the partners' topics that the files name or have named. Its calls don't depend on their number.
-func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []object) (err error) {
+func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, file *clusterfile.File, wanted []object) (err error) {
 	needed, unwanted := map[id]*partnerTopic{}, map[id]*partnerTopic{}
 	for key, label := range p.labels.stored {
 		if x := partnerTopicIn(key); x != nil && p.labels.covers(label.GetFile()) {
@@ -69,7 +73,16 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 			delete(unwanted, x.id())
 		}
 	}
-	if k.regranted = map[string]bool{}; len(needed) == 0 {
+	k.regranted, k.written = map[string]bool{}, map[string][]clusterfile.PartnerTopic{}
+	for _, entry := range slices.Backward(file.Partners) {
+		for _, t := range entry.Topics {
+			if t.Name != "" && slices.Contains(t.Access, controlpb.RoleProduce) {
+				k.written[t.Name] = entry.Topics
+			}
+		}
+	}
+	mayInvite := p.cluster.Rights.SeesAll() && slices.ContainsFunc(file.Groups, func(g clusterfile.Group) bool { return g.Account != nil })
+	if len(needed) == 0 && !mayInvite {
 		return nil
 	}
 	if k.view, err = mirrors.From(ctx, p.cluster.Cluster, planner.Parts...); err != nil {
@@ -119,7 +132,7 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 		}
 		partner := byGroup[x.group]
 		if partner == nil {
-			partner = &Partner{wish: planner.Wish{
+			partner = &Partner{entry: x, wish: planner.Wish{
 				Group: x.group, Declared: true, Account: k.accounts[x.group], Guest: k.guests[x.group], Route: planner.Route(k.planner.O, nil),
 				Uninvited: len(k.servers[x.group]) > 0,
 			}}
@@ -141,7 +154,43 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 		}
 		byGroup[x.group].wish.Put = append(byGroup[x.group].wish.Put, t)
 	}
+	for _, g := range p.groupsWithoutLogin() {
+		if k.view.Accounts[g.Name].ID == "" { // only at first, so that a pipeline doesn't replace a binding or invitation that was deleted
+			wish := planner.Wish{Group: g.Name, Account: client.Account(*g.Account), Invite: true, Route: planner.Route(k.planner.O, nil)}
+			all = append(all, &Partner{entry: g, wish: wish})
+		}
+	}
 	return all, nil
+}
+
+// groupsWithoutLogin returns the files' groups that have an account and get access from plain entries, but have no binding or invitation.
+func (p *Plan) groupsWithoutLogin() (all []*group) {
+	if p.partners.view == nil || !p.cluster.Rights.SeesAll() {
+		return nil
+	}
+	granted, settled := map[string]bool{}, maps.Clone(p.partners.bound)
+	for _, c := range p.named {
+		switch x := c.wanted.(type) {
+		case *grant:
+			if x.Share == controlpb.AllShares { // the group is no partner
+				settled[x.Group] = true
+			} else if partners.IsTerm(x.Grant.Grant()) && !x.hasEnded() && !x.Waits {
+				granted[x.Group] = true
+			}
+		case *binding:
+			for _, name := range append(slices.Clone(x.Grant.Member), x.Grant.Group) {
+				settled[name] = true
+			}
+		case *partnerTopic:
+			settled[x.group] = true
+		}
+	}
+	for _, c := range p.named {
+		if g, is := c.wanted.(*group); is && g.Account != nil && granted[g.Name] && !settled[g.Name] && !p.partners.terms[g.Name].Invited {
+			all = append(all, g)
+		}
+	}
+	return all
 }
 
 // removals ends only this access. A removal for a share would also take the partner's single topics there.
@@ -189,7 +238,7 @@ func (p *Plan) sketchPartners(ctx context.Context, state Copy, after world) (*re
 		w := partner.wish
 		w.Sketch = true
 		plan, err := p.planPartner(ctx, batch.View(w.Group), w)
-		if err == nil {
+		if err == nil && !w.Invite { // an invitation for plain entries puts one of their grants as it is
 			err = cmp.Or(p.checkParts(plan), tryNew(state, plan.Steps()))
 		}
 		switch {
@@ -273,10 +322,14 @@ func (x *Partner) describe(plan *planner.Plan) {
 		for _, text := range x.Steps { // nothing else would show what is left to do
 			x.Difference = append(x.Difference, "  still to do: "+text)
 		}
+		return
+	}
+	for _, name := range plan.NewTopics() {
+		x.Difference = append(x.Difference, "  creates the topic "+name)
 	}
 }
 
 // fault names the partner's first entry in an error.
 func (x *Partner) fault(err error) error {
-	return (&step{of: []object{x.changes[0].object()}}).fault(err)
+	return (&step{of: []object{x.entry}}).fault(err)
 }

@@ -68,6 +68,11 @@ func (x *Cluster) ExportPartners(ctx context.Context, f *clusterfile.File, all b
 			continue
 		}
 		if why := e.whyPlain(topics); x.leaveOut(why != "", "the entry of partner", t.Group, why+". Its parts have plain entries") {
+			if g, has := e.plain[id{groupKind, t.Group}].(*group); has && g.Account != nil && !e.terraforms[g.id()] {
+				for _, b := range index.joined[t.Group] { // an empty cluster invites only a group without them
+					taken[b] = true
+				}
+			}
 			continue
 		}
 		f.Partners = append(f.Partners, e.entryOf(t, topics))

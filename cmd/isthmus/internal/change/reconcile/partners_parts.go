@@ -72,9 +72,17 @@ func (x *partnerTopic) isPlain(named map[id]bool) bool {
 	return len(x.terms) > 0 && !slices.ContainsFunc(x.terms, func(t partners.Topic) bool { return !named[id{grantKind, t.Grant.Name}] })
 }
 
-// partsOfPartners returns the parts about which the planner decides, each with its partner's topic.
+// partsOfPartners returns the parts about which the planner decides, each with its partner's topic or group.
 func (p *Plan) partsOfPartners(named map[id]bool) map[id]id {
 	all := map[id]id{}
+	joined := p.cluster.indexParts(p.cluster.AccessConfig).joined
+	for _, c := range p.named { // an export leaves these bindings out, also beside plain entries
+		if g, is := c.wanted.(*group); is && g.Account != nil && !g.Omits("account") {
+			for _, b := range joined[g.Name] {
+				all[b] = g.id()
+			}
+		}
+	}
 	for _, x := range allOf[*partnerTopic](p.after) {
 		if named[x.id()] || (p.labels.isOurs(x) && !x.isPlain(named)) {
 			for _, part := range x.parts {

@@ -108,7 +108,7 @@ func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sourc
 	if err := p.cluster.readTextsFor(ctx, o.Client, wanted); err != nil {
 		return nil, err
 	}
-	if err := p.readPartners(ctx, o, wanted); err != nil {
+	if err := p.readPartners(ctx, o, file, wanted); err != nil {
 		return nil, err
 	}
 	if err := p.expandFilters(ctx, o, wanted); err != nil {

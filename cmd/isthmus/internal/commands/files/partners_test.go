@@ -202,6 +202,43 @@ func TestAPartnerNeedsTheRoleForItsAccess(t *testing.T) {
 	c.exits(1, "apply -f "+c.file("shop.yaml", onlyReads+"partners:\n"+writer), "no binding lets the agents of lab write", "nothing was changed")
 	c.settles(" -f " + c.file("shop.yaml", onlyReads))
 	c.settles(c.with(writer), "+ create partner topic lab/refunds/write")
+
+	c = startShop(t) // the control plane adds no role to a binding that only has the name of one that isthmus join makes
+	lookalike := strings.Replace(onlyReads, "{name: lab,", "{name: lab-agents,", 1)
+	c.exits(1, "apply -f "+c.file("shop.yaml", lookalike+"partners:\n"+writer), "isthmus binding alter lab-agents --roles fetch,produce")
+}
+
+func TestAMissingTopicToWriteIsCreated(t *testing.T) {
+	t.Parallel()
+	c := startShop(t)
+	const far = "---\nshares: [{name: far}]\ntopics: [{name: carts, share: far}]\n"
+	file := c.with(lab("never", "{name: scores}", "{name: notes, access: write}"), acme("30d", "{name: scores, access: write}", "{name: carts}"), far)
+	c.exits(3, "diff"+file, "creates the topic scores", "acme gains: write to the topic scores of far", "lab gains: read the topic scores of far",
+		"write to the topic notes of default")
+	c.says("export", "!scores")
+	c.settles(file)
+	c.settles("--prune --delete-records" + file)
+	c.says("export --share far", "name: scores")
+	c.says("export --share default", "name: notes")
+}
+
+func TestAPartnerWithPlainEntriesIsInvitedOnce(t *testing.T) {
+	t.Parallel()
+	first := startShop(t)
+	first.says("apply" + first.with(acme("2099-01-01", filtered)))
+	first.says("apply -f " + first.file("table.yaml", "tables: [{topic: orders-for-acme, format: json}]"))
+	exported := first.says("export", "Its parts have plain entries", "!partners:")
+
+	c := startShop(t)
+	file := " -f " + c.file("all.yaml", exported)
+	c.settles(file, "The invitation code for acme:", "!nobody can log in")
+	if got := c.says("export"); got != exported {
+		t.Errorf("the rebuilt cluster has\n%s\nwant\n%s", got, exported)
+	}
+
+	c = startShop(t)
+	c.says("apply" + c.with("groups: [{name: acme, account: {cloud: aws, id: '444444444444'}}]\n"))
+	c.says("apply -f "+c.file("all.yaml", exported), "!isthmus join", "isthmus invite create acme --account 444444444444")
 }
 
 func TestTheEndsOfAPartner(t *testing.T) {
