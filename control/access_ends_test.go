@@ -70,7 +70,8 @@ func TestANameBringsNoHistory(t *testing.T) {
 	}
 }
 
-func TestI6ALineNeverWorksAgain(t *testing.T) {
+// An invitation is for its group, so a new grant makes it work again. It doesn't after a revocation, or if it had ended under earlier rules.
+func TestI6ALineThatHasEndedNeverWorksAgain(t *testing.T) {
 	g := &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: controlpb.RoleFetch}
 	for how, end := range map[string]func(*inviting){
 		"deleted": func(w *inviting) {
@@ -81,16 +82,32 @@ func TestI6ALineNeverWorksAgain(t *testing.T) {
 				Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: g.GetName(), Action: access.ReviewEnd}},
 			}}}))
 		},
+		"revoked": func(w *inviting) {
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "lab"}})
+			if w.s.rules == Rules {
+				w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: "lab"}}})
+			}
+		},
 	} {
 		for _, rules := range []uint32{9, Rules} {
 			t.Run(fmt.Sprint(how, " under rules ", rules), func(t *testing.T) {
+				const ended = "ask for a new one"
 				w := newInviting(t)
 				w.s.rules = rules
 				w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
 				end(w)
+				want := ended
+				if rules == Rules {
+					w.do(ended, acceptanceOf("line", awsUser(3, "early")))
+				}
+				if rules == Rules && how != "revoked" {
+					want = ""
+				}
 				w.change("", putOf(&controlpb.Grant{Name: g.GetName(), Group: "lab", Share: "orders", Access: controlpb.RoleFetch, Until: w.now + oneDay}))
 				w.s.raiseRules(Rules)
-				w.do("ask for a new one", acceptanceOf("line", awsUser(3, "late")))
+				late := acceptanceOf("line", awsUser(3, "late"))
+				late.GetAccept().Terms = []byte("read") // only terms that need consent are compared
+				w.do(want, late)
 			})
 		}
 	}

@@ -239,6 +239,7 @@ func TestARevokedGroupGetsNothingUntilAnUndoOrAnInvitation(t *testing.T) {
 		expired.GetInvite().GetRequest().GetGrant().Until = 1
 		w.do("expire", expired)
 		refusesAll(w)
+		w.do("has been used before", invitationOf("other", "prod", "orders", awsAccount(3)))
 		lift(w)
 		w.change("", putOf(grant))
 		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: grant.GetName()}})

@@ -41,8 +41,8 @@ func TestAChangeThatWasPlannedForOtherGrantsFails(t *testing.T) {
 	invitation.GetInvite().Request.Was = seen(revoked)
 	w.do("", invitation)
 
-	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "prod-orders"}})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: invitation.GetInvite().GetRequest().GetGrant().GetName()}})
 	w.grant("prod", "payroll")
 	w.revoke("prod")
-	put("", seen(0), "orders") // this owner can't see that revocation
+	put("was revoked", seen(0), "orders") // no conflict, because this owner could not have seen that revocation
 }

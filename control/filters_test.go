@@ -198,7 +198,12 @@ func TestAPartnersMirrorPausesWhileNobodyMayReadIt(t *testing.T) {
 	b := newMirrorBedWith(t, base.GuardRules-1)
 	b.ok(b.creation("orders-for-acme", "orders", "acme"))
 	b.ok(b.creation("copy", "orders", "more"))
+	b.ok(b.creation("orders-for-backup", "orders", "more")) // no such group exists
+	b.ok(until(acmeGets("acme", toRead, "acme", "orders-for-acme"), b.now+1))
+	b.pass(2)
 	b.raiseRules(Rules)
+	b.equal(b.MirrorStatus(access.Rights{Admin: true}, "orders-for-backup", b.now).GetPaused(), false)
+	b.ok(mirrorDeletion("orders-for-backup"))
 	b.logIn("export", controlpb.RoleProduce, controlpb.RoleMirror)
 	copied := func() (names []string) {
 		for _, a := range b.Assignments(b.session, func(int) {}) {
@@ -259,7 +264,8 @@ func TestAGrantForAllSharesIsCopiedIntoEach(t *testing.T) {
 
 	b.pass(200)
 	b.ok(shareChange("after", true))
-	b.equal(b.grantsOf("acme"), "[all all@default all@more own]")
+	b.ok(all(b.now + 100)) // a renewal reaches the share that was created meanwhile
+	b.equal(b.grantsOf("acme"), "[all all@after all@default all@more own]")
 	b.ok(taking("all"))
 	b.equal(b.grantsOf("acme"), "[own]")
 
@@ -267,4 +273,69 @@ func TestAGrantForAllSharesIsCopiedIntoEach(t *testing.T) {
 	b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "acme"}}})
 	b.ok(shareChange("last", true))
 	b.equal(b.grantsOf("acme"), "[]")
+}
+
+func TestAReviewOfACopyOutlastsChangesOfItsOriginal(t *testing.T) {
+	for _, action := range []string{access.ReviewEnd, access.ReviewShorten} {
+		b := newMirrorBed(t)
+		b.ok(acmeGets("all", toRead, controlpb.AllShares, ""))
+		decision := &controlpb.ReviewDecision{Grant: "all@more", Action: action}
+		if action == access.ReviewShorten {
+			decision.Until = b.now + 10
+		}
+		review := sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{
+			Share: "more", Decisions: []*controlpb.ReviewDecision{decision},
+		}}})
+		review.Time = b.now
+		b.equal(b.Apply(review).Code, 0)
+		b.ok(until(acmeGets("all", toRead, controlpb.AllShares, ""), b.now+1000))
+		b.pass(20)
+		b.ok(until(acmeGets("all", toRead, controlpb.AllShares, ""), b.now+2000))
+		var valid []string
+		for _, g := range b.DescribeAccessConfig().GetGrants() {
+			if g.GetGroup() == "acme" && g.GetUntil() > b.now {
+				valid = append(valid, g.GetName())
+			}
+		}
+		b.equal(valid, "[all all@acme all@default]")
+	}
+}
+
+func TestAnotherGroupCanTakeOverAFilteredMirror(t *testing.T) {
+	b := withFilter(t, Rules)
+	b.ok(giving(&controlpb.Grant{Name: "export-reads", Group: "export", Share: "acme", Access: toRead, Topic: "ids"}))
+	b.ok(giving(&controlpb.Grant{Name: "next-in", Group: "next", Share: "default", Access: toRead, Topic: "orders"}))
+	b.ok(giving(&controlpb.Grant{Name: "next-out", Group: "next", Share: "acme", Access: controlpb.RoleProduce, Topic: "ids"}))
+	settings := filteredSettings()
+	settings.Group = "next"
+	b.ok(&controlpb.MirrorsCommand{Change: &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{
+		Alter: &controlpb.AlterMirror{Topic: "ids", Settings: settings},
+	}}})
+}
+
+// A node of this version writes snapshots for the earlier one, until the whole cluster has been upgraded.
+func TestASnapshotWithATableRoleOpensUnderAllRules(t *testing.T) {
+	for rules := uint32(base.TableRules); rules <= Rules; rules++ {
+		w := newInviting(t)
+		w.s.rules = rules
+		role := &controlpb.ShareRole{Group: "lake", Role: toQuery, RoleArn: "arn:aws:iam::111111111111:role/lake", Tables: "hash"}
+		share := &controlpb.Share{Name: "lake", Bucket: "s3://lake", Roles: []*controlpb.ShareRole{role}}
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: share}})
+		if got := restored(t, snapshotOf(t, w.s), testLimits()).DescribeAccessConfig(); !proto.Equal(got, w.s.DescribeAccessConfig()) {
+			t.Errorf("rules %d: restored %v", rules, got)
+		}
+	}
+}
+
+func TestANewCodeForAServerEndsItsEarlierOne(t *testing.T) {
+	w := newInviting(t)
+	for _, x := range [][2]string{{"lost", "a.example"}, {"other", "b.example"}, {"new", "a.example"}} {
+		token := &controlpb.JoinToken{Hash: hashOfSecret(x[0]), Until: w.now + 1000, Group: "prod", Roles: []string{toRead}, Host: x[1]}
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: token}})
+	}
+	for secret, want := range map[string]bool{"lost": false, "other": true, "new": true} {
+		if _, valid := w.s.JoinToken(hashOfSecret(secret)); valid != want {
+			t.Errorf("%s: valid is %v", secret, valid)
+		}
+	}
 }

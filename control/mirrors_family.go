@@ -104,11 +104,14 @@ func (s *State) paused(m *mirrorpb.Mirror, t *topicEntry) bool {
 	return !s.HasReader(t.topic.Share, t.topic.Name, m.GetSettings().GetGroup())
 }
 
-// markPartnersMirrors recognizes the mirrors that version 0.6 has made for partners, by their names.
+// markPartnersMirrors recognizes the mirrors that version 0.6 has made for partners, by their names. Such a name alone isn't
+// enough, because any mirror in a share whose name begins with "for-" has one.
 func (s *State) markPartnersMirrors() {
 	for _, m := range s.mirrors.byID.Values() {
-		group, found := strings.CutPrefix(s.topicWithID(m.GetTopicId()).Name, m.GetSource().GetTopic()+"-for-")
-		if found && base.ValidName(group) && !fromKafka(m) {
+		t := s.topicWithID(m.GetTopicId())
+		group, found := strings.CutPrefix(t.Name, m.GetSource().GetTopic()+"-for-")
+		isPartner := found && group != m.GetSettings().GetGroup() && s.WasGiven(group, t.Share)
+		if isPartner && !fromKafka(m) {
 			m = proto.CloneOf(m)
 			m.ForPartner = true
 			s.putMirror(m)

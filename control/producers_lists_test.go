@@ -10,7 +10,7 @@ import (
 // TestProducerLists compares the lists of partitions with a search of all producers.
 func TestProducerLists(t *testing.T) {
 	most := 0
-	for seed := range uint64(20) {
+	for seed := uint64(0); seed < 20 || (most < 3 && seed < 400); seed++ { // few seeds get as far as three producers
 		l := testLimits()
 		s := NewState(l)
 		c := newGenerator(seed + 900)

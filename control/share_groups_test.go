@@ -171,7 +171,7 @@ func (w *shareScript) queues(*args) (out string) {
 // topics. A snapshot must not change while the state goes on, and a restarted state must do the same.
 func TestI4ShareGroupsAmongOtherCommands(t *testing.T) {
 	acquired := 0
-	for seed := range uint64(24) {
+	for seed := uint64(0); seed < 24 || (acquired == 0 && seed < 400); seed++ { // few seeds get as far as a record
 		c, s := newGenerator(seed), NewState(testLimits())
 		s.Apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: Rules}}})
 		for range 100 {

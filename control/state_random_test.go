@@ -187,7 +187,7 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 	switch k := c.n(32); {
 	case k < 3:
 		ch.Change = &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: share, Bucket: "mem://", Region: c.one("", "eu", "!"), Roles: []*controlpb.ShareRole{
-			{Group: group, Role: c.one("produce", "fetch", "x"), RoleArn: c.one("", "arn:aws:iam::1:role/r"), ExternalId: "e"},
+			{Group: group, Role: c.one("produce", "fetch", "table", "x"), RoleArn: c.one("", "arn:aws:iam::1:role/r"), ExternalId: "e"},
 		}}}
 	case k < 6:
 		ch.Change = &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: group, Roles: []string{"fetch", "produce"}[:c.n(3)], Zones: []string{"z"}, Note: "n",
@@ -247,6 +247,12 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 		}[c.n(7)]
 		if s.rules >= 13 && c.n(3) == 0 {
 			ch = c.roleMark(s, group)
+		}
+	}
+	// A revoked group gets nothing, and without groups the other commands would test nothing.
+	for _, r := range s.DescribeAccessConfig().GetRevocations() {
+		if s.rules >= 18 && !r.GetLifted() && c.n(2) == 0 {
+			ch = &controlpb.WallChange{Change: &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: r.GetGroup()}}}
 		}
 	}
 	w := &controlpb.ChangeWallsCommand{Change: ch, Identity: "root", GossipKey: []byte("key2")}

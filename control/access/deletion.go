@@ -22,7 +22,7 @@ func (s *State) deleteAgentGroup(name string, key []byte) base.Status {
 	}
 	use := s.useOf(name)
 	_, known := s.config.origins.Get(name)
-	exists := known || !use.isFree()
+	exists := known || !use.isFree() || s.isRevoked(name)
 	switch used := s.config.usersOfGroup(name); {
 	case name == "" || !exists:
 		return base.Refuse(kafka.ResourceNotFound, "there is no group %.80q", name)

@@ -68,7 +68,7 @@ func (s *Reader) holdingsOf(group string, put *controlpb.Grant, copies []*contro
 		add(o.pb, endOf(o.pb) > s.clock.Now())
 	}
 	for _, g := range copies {
-		h.add(g, true)
+		h.add(g, endOf(g) > s.clock.Now())
 	}
 	if put != nil {
 		h.add(normalGrant(put), true)
@@ -211,16 +211,20 @@ func (f Family) member(name string) Relative {
 	return f.Members[slices.IndexFunc(f.Members, func(t Relative) bool { return t.Topic == name })]
 }
 
-// families returns the families in which the group has a filter, sorted.
-func (h *holdings) families(visited func(int)) []Family {
+// families returns the families in which the group has a filter, sorted. It adds those that it had to look up to known.
+func (h *holdings) families(known map[string]Family, visited func(int)) []Family {
 	byID := map[string]Family{}
 	for share := range h.byShare {
 		for t, id := range h.s.rest.MirrorsIn(share) {
 			visited(1)
-			if _, known := byID[id]; !known && slices.ContainsFunc(h.covering(t), func(g holding) bool { return h.isFilter(t, g) }) {
-				byID[id] = h.s.rest.Family(id)
-				visited(len(byID[id].Members))
+			if !slices.ContainsFunc(h.covering(t), func(g holding) bool { return h.isFilter(t, g) }) {
+				continue
 			}
+			if _, ok := known[id]; !ok {
+				known[id] = h.s.rest.Family(id)
+				visited(len(known[id].Members))
+			}
+			byID[id] = known[id]
 		}
 	}
 	return slices.SortedFunc(maps.Values(byID), func(a, b Family) int { return cmp.Compare(a.ID, b.ID) })
@@ -233,7 +237,7 @@ func (s *Reader) checkFilters(in *controlpb.Grant, copies []*controlpb.Grant) ba
 		return base.Status{}
 	}
 	after := s.holdingsOf(in.GetGroup(), in, copies)
-	families := after.families(func(int) {})
+	families := after.families(map[string]Family{}, func(int) {})
 	if len(families) == 0 {
 		return base.Status{}
 	}
@@ -266,12 +270,22 @@ func (s *State) CheckFamily(share string, before, after Family) base.Status {
 		}
 	}
 	for _, group := range base.Sorted(groups) {
+		if handsOver(group, before, after) {
+			continue
+		}
 		h := s.holdingsOf(group, nil, nil)
 		if why := checkBypass(group, share, after, h.bypassIn(before), h.bypassIn(after)); why.Code != 0 {
 			return why
 		}
 	}
 	return base.Status{}
+}
+
+// handsOver reports whether a group stops copying a filtered mirror. It has read the source all along, so that opens nothing.
+func handsOver(group string, before, after Family) bool {
+	return slices.ContainsFunc(before.Members, func(t Relative) bool {
+		return t.Copier == group && t.Filtered && after.member(t.Topic).Copier != group
+	})
 }
 
 // holdersIn returns the groups with a grant or an offer in a share.
@@ -293,9 +307,10 @@ func (s *Reader) Bypasses(r Rights, visited func(int)) (all []string) {
 	if !s.rest.HasMirrors() {
 		return nil
 	}
+	known := map[string]Family{}
 	for _, group := range slices.Sorted(maps.Keys(s.config.grantsOf)) {
 		h := s.holdingsOf(group, nil, nil)
-		for _, f := range h.families(visited) {
+		for _, f := range h.families(known, visited) {
 			b := h.bypassIn(f)
 			ways := base.Those(b.wider(), func(w way) bool { return r.SeesShare(f.member(w.topic).Share) })
 			if len(ways) > 0 {
@@ -316,6 +331,13 @@ func describeWay(w way, t Relative) string {
 		return "can read the table of " + t.Topic
 	}
 	return "can read " + t.Topic
+}
+
+// WasGiven reports whether a group is a partner, was revoked, or has a grant in a share, which may have expired.
+func (s *Reader) WasGiven(group, share string) bool {
+	_, invited := s.invitations.groups.Get(group)
+	_, revoked := s.revocations.byGroup.Get(group)
+	return invited || revoked || s.config.hasGrantIn(group, share)
 }
 
 // HasReader reports whether a valid grant lets another group than the copying one read a mirror or its table. Grants for all shares

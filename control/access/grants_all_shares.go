@@ -54,7 +54,8 @@ func (s *Reader) checkForAllShares(in *controlpb.Grant, guest bool) base.Status 
 	return base.Status{}
 }
 
-// copiesFor returns the copies that a grant has once it is put. A copy that somebody has deleted stays away.
+// copiesFor returns the copies that a grant has once it is put. A copy that somebody has deleted stays away, and one that a review has
+// shortened or ended isn't extended.
 func (s *Reader) copiesFor(in *controlpb.Grant) (copies []*controlpb.Grant) {
 	if !isForAllShares(in) {
 		return nil
@@ -63,9 +64,12 @@ func (s *Reader) copiesFor(in *controlpb.Grant) (copies []*controlpb.Grant) {
 	isNew := !known || !sameUse(have.pb, in)
 	for _, share := range s.config.shares.Keys() {
 		g := copyInto(share, in)
-		_, exists := s.config.grants.Get(g.GetName())
+		stored, exists := s.config.grants.Get(g.GetName())
 		switch {
 		case exists && !isNew:
+			if endOf(stored.pb) < min(endOf(have.pb), endOf(in)) {
+				g.Until = stored.pb.GetUntil()
+			}
 		case s.hasOtherGrantFor(g):
 			continue
 		case !isNew && !s.hasOtherGrantFor(copyInto(share, have.pb)):
@@ -93,7 +97,7 @@ func (s *State) setCopies(name string, copies []*controlpb.Grant) {
 	kept := map[string]bool{}
 	for _, g := range copies {
 		kept[g.GetName()] = true
-		if have, known := s.config.grants.Get(g.GetName()); !known || have.expired || !proto.Equal(have.pb, g) {
+		if have, known := s.config.grants.Get(g.GetName()); !known || !proto.Equal(have.pb, g) {
 			s.storeOne(g, false)
 		}
 	}
@@ -104,12 +108,10 @@ func (s *State) setCopies(name string, copies []*controlpb.Grant) {
 	}
 }
 
-// copiesInNew returns the copies that a new share gets.
+// copiesInNew returns the copies that a new share gets. It also gets those of expired grants, so that a renewal reaches it.
 func (s *Reader) copiesInNew(share string) (copies []*controlpb.Grant) {
 	for _, g := range base.Each(&s.config.index.forAllShares, "") {
-		if g.lives(s.clock.Now()) {
-			copies = append(copies, copyInto(share, g.pb))
-		}
+		copies = append(copies, copyInto(share, g.pb))
 	}
 	return copies
 }

@@ -163,7 +163,9 @@ func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin b
 			notFreed := s.rules() < base.ConsentRules || exists || s.rest.IsGroup(use.name)
 			hasHistory := hadAgents || len(s.sharing.requestsOf[use.name]) > 0
 			sameOwner := named && sameAccount(owner.account, invited)
-			if notFreed && hasHistory && !sameOwner {
+			// An invitation lifts a revocation, so the name of a revoked group stays with its account until the group is deleted.
+			revokedOther := s.isRevoked(use.name) && !sameAccount(s.lastAccountOf(use.name), invited)
+			if (notFreed && hasHistory && !sameOwner) || revokedOther {
 				return owner, base.Refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
 			}
 		}

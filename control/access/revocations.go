@@ -49,6 +49,19 @@ func (s *State) noteRevocation(group string, grants []*grant, bindings []*Bindin
 
 // setAccountOf stores a group's account. Another account must not get the group's old grants by an undo, so it ends the record of those.
 func (s *State) setAccountOf(group string, next groupAccount) {
+	r, _ := s.revocations.byGroup.Get(group)
+	switch {
+	case sameAccount(s.lastAccountOf(group), next.account):
+	case s.isRevoked(group):
+		s.revocations.byGroup.Set(group, &controlpb.Revocation{Group: group, At: r.GetAt()})
+	default:
+		s.revocations.byGroup.Delete(group)
+	}
+	s.invitations.groups.Set(group, next)
+}
+
+// lastAccountOf returns the account that a group has, or that its agents had when it was revoked. It is nil if nothing shows one.
+func (s *Reader) lastAccountOf(group string) *controlpb.CloudAccount {
 	was, _ := s.invitations.groups.Get(group)
 	r, _ := s.revocations.byGroup.Get(group)
 	for _, b := range r.GetBindings() {
@@ -56,14 +69,7 @@ func (s *State) setAccountOf(group string, next groupAccount) {
 			was.account = accountOfMatch(b.GetMatch())
 		}
 	}
-	switch {
-	case sameAccount(was.account, next.account):
-	case s.isRevoked(group):
-		s.revocations.byGroup.Set(group, &controlpb.Revocation{Group: group, At: r.GetAt()})
-	default:
-		s.revocations.byGroup.Delete(group)
-	}
-	s.invitations.groups.Set(group, next)
+	return was.account
 }
 
 // isRevoked reports whether a group may get no access. One that has got some since its revocation, under earlier rules, is not revoked.

@@ -37,7 +37,8 @@ func writeShare(e *base.Encoder, sh *controlpb.Share) {
 	e.Strings([]string{sh.GetBucket(), sh.GetRegion(), sh.GetKmsKey(), sh.GetAccount()})
 	e.Uint(uint64(len(sh.GetRoles())))
 	for _, r := range sh.GetRoles() {
-		if e.Strings([]string{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()}); r.GetRole() == controlpb.AccessTable {
+		e.Strings([]string{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
+		if e.Version >= 20 && r.GetRole() == controlpb.AccessTable {
 			e.String(r.GetTables())
 		}
 	}

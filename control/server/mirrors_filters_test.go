@@ -57,6 +57,12 @@ func refiltered(name string, f *mirrorpb.Filter, trim bool) *controlpb.ChangeMir
 	}}}
 }
 
+// withGrantFor narrows the grant of lab to one mirror. With a filter, it may not read the unfiltered ones of the same source.
+func (w *partners) withGrantFor(mirror string) *partners {
+	must(w.t, w.op.PutGrant(w.t.Context(), client.AccessGrant{Name: "lab-copy", Group: "lab", Share: "for-lab", Access: "fetch", Topic: mirror}))
+	return w
+}
+
 // wantRefusal wants no error if words is empty.
 func wantRefusal(t *testing.T, about any, err error, words string) {
 	t.Helper()
@@ -67,7 +73,7 @@ func wantRefusal(t *testing.T, about any, err error, words string) {
 
 func TestARefusedFilterNamesTheCause(t *testing.T) {
 	t.Parallel()
-	w, ctx := newPartners(t).withMirror(), t.Context()
+	w, ctx := newPartners(t).withMirror().withGrantFor("copy"), t.Context()
 	for i, c := range []struct {
 		policy string
 		filter *mirrorpb.Filter
@@ -97,7 +103,7 @@ func TestARefusedFilterNamesTheCause(t *testing.T) {
 
 func TestACompactedMirrorKeepsNoRowThatNothingWouldReplace(t *testing.T) {
 	t.Parallel()
-	w, ctx := newPartners(t).withMirror(), t.Context()
+	w, ctx := newPartners(t).withMirror().withGrantFor("copy"), t.Context()
 	hashed := func(where string) *mirrorpb.Filter { return filterOf("json", where, "id", "@key") }
 	for i, c := range []struct {
 		was, next *mirrorpb.Filter
@@ -167,7 +173,8 @@ func TestReadersSeeOnlyTheFieldsOfAFilter(t *testing.T) {
 	second := mirrorOf("second", "part", "orders")
 	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "second-1", Group: "hidden-export", Share: "for-lab", Access: "fetch"}),
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "second-2", Group: "hidden-export", Share: "orders", Access: "produce"}),
-		w.op.PutGrant(ctx, client.AccessGrant{Name: "second-3", Group: "lab", Share: "orders", Access: "fetch"}), w.op.ChangeMirror(ctx, second))
+		w.op.PutGrant(ctx, client.AccessGrant{Name: "second-3", Group: "lab", Share: "orders", Access: "fetch", Topic: "second"}),
+		w.withGrantFor("part").op.ChangeMirror(ctx, second))
 	for _, person := range []string{"member", "own"} { // own decides about the mirror of the filtered mirror
 		sharing := controlpb.NewSharingServiceClient(w.connectAs(person))
 		mirrors, err := w.person(person).ListMirrors(ctx, "")
@@ -220,7 +227,7 @@ func TestOwnersLearnTheFingerprintsOfAGroupThatWorksForThem(t *testing.T) {
 
 func TestTheListingsHaveOnlyTheFieldsThatPass(t *testing.T) {
 	t.Parallel()
-	w, ctx := newPartners(t).withMirror(), t.Context()
+	w, ctx := newPartners(t).withMirror().withGrantFor("part"), t.Context()
 	id := w.register("rival", "hidden-source-value", avro("Order", "total", "customer", "voucher"))
 	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", "customer"))))
 	w.copyFirst("part", id)
@@ -301,7 +308,7 @@ func (c meddling) Done() <-chan struct{} { c.meddle(); return c.Context.Done() }
 
 func TestI10AFilterThatKeepsChangingStopsNoComparisons(t *testing.T) {
 	t.Parallel()
-	w, ctx := newPartners(t).withMirror(), t.Context()
+	w, ctx := newPartners(t).withMirror().withGrantFor("part"), t.Context()
 	id := w.register("rival", "hidden-source-value", avro("Order", "total", "voucher"))
 	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", ""))))
 	w.copyFirst("part", id)

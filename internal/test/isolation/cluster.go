@@ -119,7 +119,8 @@ func (c *cluster) hasRole(arn string) bool {
 func (c *cluster) hasGroup(name string) bool {
 	all := c.DescribeAccessConfig()
 	return name != "" && (slices.ContainsFunc(all.GetGroups(), func(g *controlpb.AgentGroup) bool { return g.GetName() == name }) ||
-		anyOfGroup(all.GetBindings(), name) || anyOfGroup(c.grants(), name) || anyOfGroup(c.roles(), name) || len(c.TableLogins(name)) > 0)
+		anyOfGroup(all.GetBindings(), name) || anyOfGroup(c.grants(), name) || anyOfGroup(c.roles(), name) || len(c.TableLogins(name)) > 0 ||
+		anyOfGroup(all.GetRevocations(), name))
 }
 
 func anyOfGroup[T interface{ GetGroup() string }](all []T, group string) bool {
@@ -211,6 +212,10 @@ func (c *cluster) revokeGroup(x *account, name string) answer {
 	return c.change(operator(x), &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: name}})
 }
 
+func (c *cluster) restoreGroup(x *account, name string) answer {
+	return c.change(operator(x), &controlpb.WallChange{Change: &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: name}}})
+}
+
 func (c *cluster) deleteGroup(x *account, name string) answer {
 	return c.change(operator(x), &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: name}})
 }
@@ -266,7 +271,11 @@ func (c *cluster) invite(who access.Caller, g *controlpb.Grant, invited *account
 }
 
 func (c *cluster) join(arn string, s secret) answer {
-	command := &controlpb.InvitationsCommand{Identity: arn, Op: &controlpb.InvitationsCommand_Accept{Accept: &controlpb.AcceptCommand{Hash: s[:], Proven: match(arn)}}}
+	accept := &controlpb.AcceptCommand{Hash: s[:], Proven: match(arn)}
+	if read, refusal := c.ReadInvitation(s[:]); refusal == "" {
+		accept.Terms = controlpb.DigestOfGrants(read.GetTerms())
+	}
+	command := &controlpb.InvitationsCommand{Identity: arn, Op: &controlpb.InvitationsCommand_Accept{Accept: accept}}
 	return c.apply(&controlpb.Command{Op: &controlpb.Command_Invitations{Invitations: command}})
 }
 

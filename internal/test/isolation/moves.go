@@ -203,7 +203,7 @@ func (g *game) join(x *account) command {
 	return command{text: fmt.Sprintf("%x", s[:4]), do: func(c *cluster) answer { return c.join(x.member, s) }}
 }
 
-// host lets A invite B to one topic, or revoke that and grant more under the same name. B tries the secrets that were revoked.
+// host lets A invite B to one topic, or revoke that, undo the revocation and grant more under the same name. B tries the secrets that were revoked.
 func (g *game) host(x *account) command {
 	const revoked = "revoked"
 	grant, arn := &controlpb.Grant{Name: "partner-fetch-orders", Group: partner, Share: g.a.share, Access: controlpb.RoleFetch}, g.b.arn("user/partner")
@@ -216,7 +216,7 @@ func (g *game) host(x *account) command {
 	case len(g.secrets[partner]) > 0:
 		g.secrets[revoked], g.secrets[partner] = g.secrets[partner], nil
 		return command{"revoke, and grant the share", names{group: partner}, func(c *cluster) answer {
-			return all(c.revokeGroup(x, partner), c.change(operator(x), putGrant(grant)))
+			return all(c.revokeGroup(x, partner), c.restoreGroup(x, partner), c.change(operator(x), putGrant(grant)))
 		}}
 	case g.holder(partner) == g.b:
 		return command{}
