@@ -126,22 +126,26 @@ func GroupOf(g client.AgentGroup, a *controlpb.CloudAccount) Group {
 // Grant is an entry of grants.
 type Grant struct {
 	Place
-	Name          string `yaml:"name,required" doc:"The name of the grant."`
-	Group         string `yaml:"group,required" doc:"The group that gets access."`
-	Share         string `yaml:"share" doc:"The share, or '*' for all present and later ones. Default: the topic's share."`
-	Access        string `yaml:"access,required" enum:"read write fetch produce jobs offsets table" doc:"What the group may do. read is fetch, and write is produce."`
-	Topic         string `yaml:"topic" doc:"The only topic. Default: the whole share."`
-	Prefix        bool   `yaml:"prefix" doc:"The field topic is a prefix of names."`
-	Create        bool   `yaml:"create" doc:"The group may create the topics that it may write."`
-	Until         End    `yaml:"until" doc:"The last day, such as 2027-12-31, a time, or a duration from the grant's creation, such as 30d, or never. Without this field, a grant keeps its expiry, and a new one has none."`
-	ConsumerGroup string `yaml:"consumer_group" doc:"For the access offsets: the consumer group. A trailing * matches any suffix."`
-	Waits         bool   `yaml:"waits" doc:"An offer that waits for its group. apply leaves it alone, because an admin would put it into effect unseen."`
-	CopyOf        string `yaml:"copy_of" doc:"The grant for all shares that this one follows, as isthmus grant list -o json shows it. apply ignores such an entry."`
-	Unasked       bool   `yaml:"unasked" doc:"Ignored. isthmus grant list -o json shows it."`
+	Name          string   `yaml:"name,required" doc:"The name of the grant."`
+	Group         string   `yaml:"group,required" doc:"The group that gets access."`
+	Share         string   `yaml:"share" doc:"The share, or '*' for all present and later ones. Default: the topic's share."`
+	Except        []string `yaml:"except" doc:"With the share '*': shares that the group doesn't get. A share stays an exception until the grant is deleted."`
+	Access        string   `yaml:"access,required" enum:"read write fetch produce jobs offsets table" doc:"What the group may do. read is fetch, and write is produce."`
+	Topic         string   `yaml:"topic" doc:"The only topic. Default: the whole share."`
+	Prefix        bool     `yaml:"prefix" doc:"The field topic is a prefix of names."`
+	Create        bool     `yaml:"create" doc:"The group may create the topics that it may write."`
+	Until         End      `yaml:"until" doc:"The last day, such as 2027-12-31, a time, or a duration from the grant's creation, such as 30d, or never. Without this field, a grant keeps its expiry, and a new one has none."`
+	ConsumerGroup string   `yaml:"consumer_group" doc:"For the access offsets: the consumer group. A trailing * matches any suffix."`
+	Waits         bool     `yaml:"waits" doc:"An offer that waits for its group. apply leaves it alone, because an admin would put it into effect unseen."`
+	CopyOf        string   `yaml:"copy_of" doc:"The grant for all shares that this one follows, as isthmus grant list -o json shows it. apply ignores such an entry."`
+	Unasked       bool     `yaml:"unasked" doc:"Ignored. isthmus grant list -o json shows it."`
 }
 
 func (g *Grant) tidy() error {
 	g.Access, g.Unasked = grants.ParseAccess(g.Access), false
+	if len(g.Except) > 0 && g.Share != controlpb.AllShares {
+		return g.Faultf("except", "only a grant with share: '*' has exceptions")
+	}
 	return g.Fault("access", grants.Check(g.Grant()))
 }
 

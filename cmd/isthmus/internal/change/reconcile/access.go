@@ -63,7 +63,7 @@ func (p *Plan) factsOf(w world) reach.Facts {
 		}
 	}
 	for _, g := range p.cluster.Grants {
-		if original, stays := w[id{grantKind, g.CopyOf}].(*grant); stays {
+		if original, stays := w[id{grantKind, g.CopyOf}].(*grant); stays && !slices.Contains(original.Except, g.Share) {
 			g.Until = original.Until.Time
 			f.Grants = append(f.Grants, g)
 		}

@@ -8,9 +8,12 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -86,13 +89,33 @@ func (x *Cluster) addShares() {
 			continue
 		}
 		if i := (id{grantKind, g.Name}); x.instances[i] == "" { // an offer has an entry only if no part of it is in effect
-			x.file.Grants, x.instances[i] = append(x.file.Grants, clusterfile.GrantOf(g)), fmt.Sprint(x.Files.GetGrantIds()[g.Name])
+			entry := clusterfile.GrantOf(g)
+			entry.Except = x.exceptionsOf(g)
+			x.file.Grants, x.instances[i] = append(x.file.Grants, entry), fmt.Sprint(x.Files.GetGrantIds()[g.Name])
 		}
 		if g.Waits {
 			g.Waits = false
 			x.offers[g.Name] = &grant{clusterfile.GrantOf(g)}
 		}
 	}
+}
+
+// exceptionsOf returns the shares in which a grant for all shares has no effect, or has been shortened.
+func (x *Cluster) exceptionsOf(all client.AccessGrant) (except []string) {
+	if all.Share != controlpb.AllShares {
+		return nil
+	}
+	covered := map[string]bool{}
+	for _, g := range x.Grants {
+		isWhole := g.Group == all.Group && g.Access == all.Access && g.Topic == ""
+		covered[g.Share] = covered[g.Share] || (isWhole && !reach.EndsBefore(g.Until, all.Until))
+	}
+	for _, s := range x.Shares {
+		if !covered[s.Name] {
+			except = append(except, s.Name)
+		}
+	}
+	return bindings.SortedNames(except)
 }
 
 func (x *Cluster) addTopics() {
@@ -204,7 +227,8 @@ func (x *Cluster) readRules(ctx context.Context, c *client.Client) error {
 		for _, principal := range r.Policy.SuperUsers() {
 			a.SuperUsers = append(a.SuperUsers, clusterfile.UserOf(principal))
 		}
-		if r.Policy.Mode != acl.Off || len(a.SuperUsers) > 0 {
+		denies := slices.ContainsFunc(r.Policy.ACLs(), func(a acl.ACL) bool { return a.Permission == acl.Deny }) // these need a stated mode
+		if r.Policy.Mode != acl.Off || len(a.SuperUsers) > 0 || denies {
 			x.file.Authorizers = append(x.file.Authorizers, a)
 		}
 		for _, a := range r.Policy.ACLs() {

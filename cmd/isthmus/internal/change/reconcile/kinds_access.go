@@ -99,8 +99,12 @@ func (x *grant) complete(p *Plan, old object) error {
 		return x.Faultf("share", "a grant for a prefix or for all topics needs this field")
 	}
 	was, _ := old.(*grant)
+	x.Except = bindings.SortedNames(x.Except)
 	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || was.Group != x.Group {
 		return nil
+	}
+	if sameUse(was, x) {
+		x.Except = bindings.SortedNames(slices.Concat(x.Except, was.Except))
 	}
 	approved := p.cluster.Files.GetGrantOrigins()[x.Name] != "" && sameUse(was, x) &&
 		grants.TopicsOf(was.Grant.Grant()) == grants.TopicsOf(x.Grant.Grant()) && was.Create == x.Create
@@ -126,6 +130,11 @@ func (x *grant) check(p *Plan, _ *Change) error {
 	if err := p.need(id{shareKind, x.Share}); err != nil && x.Share != controlpb.AllShares {
 		return x.Fault("share", err)
 	}
+	for _, name := range x.Except {
+		if err := p.need(id{shareKind, name}); err != nil {
+			return x.Fault("except", err)
+		}
+	}
 	switch in := p.after.shareOf(x.Topic); {
 	case x.Topic == "" || x.Prefix:
 	case in == "" && !x.Create:
@@ -142,7 +151,15 @@ func (x *grant) check(p *Plan, _ *Change) error {
 	return nil
 }
 
-func (x *grant) put(s *script) { s.changeAccess(x.Grant.Grant().Put()) }
+func (x *grant) put(s *script) {
+	s.changeAccess(x.Grant.Grant().Put())
+	was, exists := s.base[x.id()].(*grant)
+	for _, name := range x.Except {
+		if !exists || !sameUse(was, x) || !slices.Contains(was.Except, name) {
+			s.changeAccess(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: x.Name + "@" + name}})
+		}
+	}
+}
 
 func (x *grant) remove(s *script) {
 	s.changeAccess(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: x.Name}})

@@ -103,6 +103,13 @@ func (x *aclObject) ties(world) ties { return inGroups(x.group) }
 
 func (x *aclObject) put(s *script) {
 	next := s.rules(x.group)
+	isOff := func(w world) bool {
+		a, stated := w[authorizerID(x.group)].(*authorizer)
+		return stated && a.mode() == acl.Off
+	}
+	if isOff(s.target) && (s.base[authorizerID(x.group)] == nil || isOff(s.base)) { // the control plane takes a denial only with a stated mode
+		next.Mode = new(int32(acl.Off))
+	}
 	next.Create = append(next.Create, controlpb.EncodeACLs([]acl.ACL{x.acl})...)
 }
 

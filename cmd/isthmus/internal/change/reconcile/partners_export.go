@@ -23,11 +23,12 @@ import (
 // partnersExport turns the plain entries of an export into entries of partners.
 type partnersExport struct {
 	*Cluster
-	view    *mirrors.Cluster
-	plain   world               // the objects of the export
-	inShare map[id][]id         // by share: its topics, grants and roles
-	servers map[string][]string // by group
-	bound   map[string]bool     // the groups that have a binding in the export
+	view     *mirrors.Cluster
+	plain    world               // the objects of the export
+	inShare  map[id][]id         // by share: its topics, grants and roles
+	servers  map[string][]string // by group
+	bound    map[string]bool     // the groups that have a binding in the export
+	excepted []string            // the shares that some grant for all shares leaves out
 }
 
 // ExportPartners gives each partner an entry in place of its parts, if that entry expands to exactly those. LeftOut names the others.
@@ -39,6 +40,9 @@ func (x *Cluster) ExportPartners(ctx context.Context, f *clusterfile.File, all b
 	e := partnersExport{Cluster: x, plain: world{}, inShare: map[id][]id{}, servers: map[string][]string{}, bound: map[string]bool{}}
 	for _, b := range f.Bindings {
 		e.bound[b.Grant.Group] = true
+	}
+	for _, g := range f.Grants {
+		e.excepted = append(e.excepted, g.Except...)
 	}
 	for _, b := range x.Bindings {
 		if b.Host != "" {
@@ -97,6 +101,11 @@ func (e partnersExport) isPartner(t partners.Terms, index partsIndex) bool {
 // whyPlain says what an entry of partners couldn't say about a partner, or nothing.
 func (e partnersExport) whyPlain(topics []*partnerTopic) string {
 	parts := partsOf(topics)
+	for _, name := range e.excepted {
+		if parts[id{shareKind, name}] {
+			return "its share " + name + " is an exception to a grant for all shares"
+		}
+	}
 	for _, x := range topics {
 		if why := e.whyPlainTopic(x, parts); why != "" {
 			return why

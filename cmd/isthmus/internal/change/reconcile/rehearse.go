@@ -52,9 +52,6 @@ func (x *Cluster) copyState() (_ Copy, lacks map[id]bool) {
 		if g, is := s.of[0].(*grant); is && g.Waits {
 			s.command.GetChangeWalls().Own = []string{g.Share}
 		}
-		if c := s.command.GetAcls().GetChange(); c != nil { // ACLs that deny stay when an authorizer is turned off
-			c.Mode = new(c.GetMode())
-		}
 		if state.Apply(s.command).Code != 0 {
 			lacks[s.of[0].id()] = true
 			if isMirror(s.of[0]) { // its grant has ended, or its source is hidden. Other objects need only its topic

@@ -100,3 +100,28 @@ func TestAnUnusedInvitationGoesWithItsGrants(t *testing.T) {
 	c.says("export --partners=false", "!orders-for-acme", "!name: acme")
 	c.answers("invite list", "!trial")
 }
+
+func TestAnExportKeepsExceptionsAndIdleDenials(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t)
+	c.says("apply -f " + c.file("all.yaml", `
+shares: [{name: hr, bucket: "mem://hr"}, {name: shop, bucket: "mem://shop"}]
+grants: [{name: all, group: prod, share: "*", access: read}]
+authorizers: [{group: prod, mode: shadow}]
+acls: [{group: prod, user: eve, deny: true, operation: [read], topic: orders}]
+`))
+	c.says("apply -f " + c.file("off.yaml", `authorizers: [{group: prod, mode: "off"}]`))
+	c.byHand(func(ctx context.Context, o *cli.Operator) error { return o.Client.RemoveGrant(ctx, "all@hr") })
+	exported := c.says("export", "except: [hr]")
+	file := c.file("export.yaml", exported)
+	c.says("diff -f " + file)
+
+	empty := startCluster(t)
+	empty.says("apply -f " + file)
+	empty.hasGrants("prod", "all", "all@default", "all@shop")
+	if again := empty.says("export"); again != exported {
+		t.Errorf("the export\n%s\ngives\n%s", exported, again)
+	}
+	empty.says("apply -f " + empty.file("more.yaml", `grants: [{name: all, group: prod, share: "*", access: read, except: [shop]}]`))
+	empty.hasGrants("prod", "all", "all@default")
+}

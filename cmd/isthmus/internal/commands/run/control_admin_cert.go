@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/control/node"
+	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -136,7 +137,7 @@ func (c *adminContext) put(a *authority.Authority, write func(dir string) error)
 		// The authorities stay apart. In one file, an agent on the control node's host would pass as the control plane.
 		options := contexts.Options{
 			"control": login.Default().Addresses, "control-ca": file("ca.crt"), "tls-ca": file("kafka-ca.crt"),
-			"login-cert": file("admin.crt"), "login-key": file("admin.key"),
+			"login": {identity.MethodMTLS}, "login-cert": file("admin.crt"), "login-key": file("admin.key"),
 		}
 		if have, err := f.Get(c.name); err == nil {
 			if !slices.Equal(have["login-cert"], options["login-cert"]) {
