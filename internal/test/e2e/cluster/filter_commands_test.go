@@ -76,10 +76,10 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 	d.runs("topic create users --config cleanup.policy=compact")
 	const create = "mirror create --from orders --share x "
 	for line, want := range map[string]string{
-		create + "--where=":                                "--where has an empty value",
-		create + "--keep=":                                 "--keep has an empty value",
+		create + "--where=":                                "--where is empty",
+		create + "--keep=":                                 "--keep is empty",
 		create + "--keep * --hash id,":                     "--hash has an empty value",
-		create + "--keep id --format=":                     "--format has an empty value",
+		create + "--keep id --format=":                     "--format is empty",
 		create + "--format json":                           "filters nothing",
 		create + "--format glue --keep id":                 "Glue",
 		create + "--where tenant!=a,b":                     "double quotes",
@@ -87,7 +87,7 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 		"mirror create --from users --share x --keep id":   "add @key",
 		"mirror create --from users --share x --where a=1": "hash @key",
 
-		"grant create --group g --access read --topic orders --where=":   "--where has an empty value",
+		"grant create --group g --access read --topic orders --where=":   "--where is empty",
 		"grant create --group g --access read --keep id":                 "--topic",
 		"grant create --group g --access table --topic orders --keep id": "isthmus table create",
 	} {

@@ -60,7 +60,7 @@ func TestAFilterThatPassesNothingIsReported(t *testing.T) {
 	said, tries := "", 0
 	eventually.True(t, "an invitation warns", func() bool { // a busy machine may not get through the source while the command waits
 		tries++
-		said = d.lacks("", fmt.Sprintf(invite, fmt.Sprint("acme", tries))+" --brokers=")
+		said = d.lacks("", fmt.Sprintf(invite, fmt.Sprint("acme", tries))+" --brokers 127.0.0.1:1") // so that it has no sample
 		return strings.Contains(said, warning) || !strings.Contains(said, "hasn't got through its source yet")
 	})
 	if !strings.Contains(said, warning) {

@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -51,7 +52,8 @@ func TestAFilteredInvitationIsShortAndAsksOnce(t *testing.T) {
 		t.Error("a no has changed the cluster")
 	}
 	p := shop.begin(nil, "y\n", strings.Fields(invite+"total")...)
-	code, said := p.wait(), p.stderr.String()
+	code := p.wait()
+	said := regexp.MustCompile(`(?m)^waiting for the control plane.*\n`).ReplaceAllString(p.stderr.String(), "") // on a slow machine
 	for _, want := range []string{"tenant=acme (1 of the newest 2)", "hidden    email, tenant, keys, headers", `{"id":1,"total":30}`, "3 IAM roles in 222222222222"} {
 		if code != 0 || !strings.Contains(said, want) {
 			t.Errorf("exit code %d, want %q in\n%s", code, want, said)
@@ -114,7 +116,7 @@ func TestASecondInvitationOfAScript(t *testing.T) {
 		t.Error("a new line has changed the terms")
 	}
 	shop.runs("revoke acme --topic orders --topic refunds")
-	shop.onTerminal("y\n", "isthmus invite create acme --account acme --topic orders --keep id", 0, "closed role")
+	shop.onTerminal("y\n", "isthmus invite create acme --account acme --topic orders --keep id", 0, "Invited acme") // which opens its role again
 	acme.gets("consume orders-for-acme", `{"id":2}`)
 }
 
@@ -202,7 +204,7 @@ func TestAnEndChangesNothingElse(t *testing.T) {
 	}
 	shop.types("", "invite create acme --account acme --share= --until 300d --yes", 2, "--share is empty")
 
-	shop.runs("invite create acme --topic orders --keep id --until 2s --yes")
+	shop.gets("invite create acme --topic orders --keep id --until 3s --yes", "") // refused if the command takes longer
 	shop.gets("grant list --group acme", "expired")
 	shop.types("", "invite create acme --topic orders --keep id,total --yes", 2, "give a new expiry")
 }
@@ -229,7 +231,7 @@ func TestARemovalTakesOnlyWhatIsThePartners(t *testing.T) {
 	shop.runs("invite create acme --topic orders --keep id --yes")
 	shop.runs("grant delete acme-fetch-for-acme")
 	shop.runs("mirror delete orders-for-acme")
-	shop.runs("revoke acme --topic orders -o json", "close the role acme/fetch at the bucket of for-acme", "shop-produce-orders-for-acme")
+	shop.runs("revoke acme --topic orders -o json", "shop-produce-orders-for-acme")
 }
 
 // A plan puts the grant before it creates the mirror, so an interruption leaves the same state as deleting the mirror.
@@ -237,7 +239,7 @@ func TestAGrantForAMissingMirrorGoesWithItsSource(t *testing.T) {
 	t.Parallel()
 	shop, acme := startShop(t)
 	acme.joins(shop.runs("invite create acme --account acme --yes --topic refunds --mirror"))
-	shop.runs("share create wide --bucket s3://" + playedBucket)
+	shop.runs("share create wide")
 	shop.runs("grant describe shop-produce@wide") // so its mirrors need no grant of their own
 	for _, c := range []struct{ options, mirror, change string }{
 		{" --mirror-share wide", "orders-wide", "revoke acme --topic orders"},
@@ -264,7 +266,7 @@ func TestAMissingMirrorDoesNotOpenItsSource(t *testing.T) {
 		return fileOf(t, "partners: [{name: acme, account: acme, until: 30d, topics: [{name: refunds, mirror: true}"+topics+"]}]")
 	}
 	acme.joins(shop.runs("apply" + with(", {name: orders, keep: [id]}")))
-	shop.runs("share create eu --bucket s3://" + playedBucket)
+	shop.runs("share create eu")
 	shop.runs("grant create early --group acme --share eu --topic orders-eu --access read") // for a plain topic that comes later
 	shop.runs("mirror delete orders-for-acme")
 
