@@ -207,6 +207,8 @@ func (m *mirrors) disturb() {
 		m.source.write()
 	case n == 4 && m.filter != nil && m.is(mirrorpb.State_STATE_FOLLOWING):
 		m.filter.change()
+	case n > 4 && m.filter != nil && m.kafka == nil:
+		m.changePartner()
 	case n > 9 && m.kafka != nil:
 		m.agents[0].readAhead()
 		if n == 10 || m.older {

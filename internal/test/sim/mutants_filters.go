@@ -99,4 +99,24 @@ var filterMutants = []Mutant{
 		File: "control/mirrors_change.go", In: "mirrorChange.alter", Seeds: 200,
 		Old: "c.empty(m, t, r)", New: "if !$on {\nc.empty(m, t, r)\n}",
 	},
+	{
+		Name: "put a grant without looking at filters", Breaks: "I17: a filter is a group's only way to its source",
+		File: "control/access/filters.go", In: "(*Reader).checkFilters", Seeds: 200,
+		Old: "!givesRecords", New: "!givesRecords || $on",
+	},
+	{
+		Name: "give a filter beside wider access", Breaks: "I17: a group that reads the source gets no filter on it",
+		File: "control/access/filters.go", In: "checkBypass", Seeds: 200,
+		Old: "for _, w := range", New: "if $on && len(before.filters) == 0 {\nreturn base.Status{}\n}\nfor _, w := range",
+	},
+	{
+		Name: "overlook the copies of a grant for all shares", Breaks: "I17: a grant for all shares is a way to the source",
+		File: "control/access/filters.go", In: "(*Reader).holdingsOf", Seeds: 200,
+		Old: "endOf(g) > s.clock.Now()", New: "endOf(g) > s.clock.Now() && !$on",
+	},
+	{
+		Name: "take jobs for no way to the records", Breaks: "I17: a worker reads all records of its share",
+		File: "control/access/filters.go", In: "(*Reader).checkFilters", Seeds: 200,
+		Old: "in.GetAccess() != controlpb.AccessOffsets", New: "in.GetAccess() != controlpb.AccessOffsets && !($on && in.GetAccess() == controlpb.RoleJobs)",
+	},
 }

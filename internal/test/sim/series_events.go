@@ -28,7 +28,7 @@ var requiredEvents = []struct {
 		"late table result refused", "aborted record left out of a table", "column promoted", "row deleted",
 		"schema noted", "schema copied", "outside GUID copied", "id of another cluster copied", "hashes collide", "subject purged", "tags relayed",
 		"mirrored", "stale row", "mirror merged", "mirror restored", "mirror trimmed", "filter changed",
-		"misfit counted", "sieve full", "sieve stopped",
+		"bypass of a filter refused", "misfit counted", "sieve full", "sieve stopped",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
 	{400, []string{"partitions trimmed together", "trimmed after a refused partition", "schemas restored", "schemas don't fit", "more tags than a commit takes"}},
