@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/access"
@@ -246,5 +247,22 @@ func TestARevokedGroupGetsNothingUntilAnUndoOrAnInvitation(t *testing.T) {
 		w.change("", putOf(grant)) // losing its last grant doesn't revoke it again
 		w.revoke("prod")
 		refusesAll(w)
+	}
+}
+
+func TestAgentsKeepTheirOtherRolesWhenOneIsRevoked(t *testing.T) {
+	for rules, want := range map[uint32][]string{17: {toRead}, Rules: {toRead, controlpb.RoleProduce}} {
+		w := newInviting(t)
+		w.s.rules = rules
+		w.bind("", &controlpb.Binding{Name: "both", Group: "lab", Roles: []string{toRead, controlpb.RoleProduce}, Match: awsUser(3, "both")})
+		w.bind("", &controlpb.Binding{Name: "writers", Group: "lab", Roles: []string{controlpb.RoleProduce}, Match: awsUser(3, "writers")})
+		w.putGrant("", &controlpb.Grant{Name: "lab-in", Group: "lab", Share: "orders", Access: controlpb.RoleProduce})
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "lab", Role: controlpb.RoleProduce}}})
+		both, _ := w.s.Binding("both")
+		_, writers := w.s.Binding("writers")
+		granted := slices.ContainsFunc(w.s.DescribeAccessConfig().GetGrants(), func(g *controlpb.Grant) bool { return g.GetGroup() == "lab" })
+		if !slices.Equal(both.GetRoles(), want) || writers || granted {
+			t.Errorf("rules %d: left are %v", rules, w.s.DescribeAccessConfig())
+		}
 	}
 }

@@ -229,7 +229,7 @@ func (ac *accessConfig) bindingsOf(group string) (of []*Binding, why base.Status
 	return of, base.Status{}
 }
 
-// revokeRole removes a role from the bindings of a group. It also removes the group's grants for that role.
+// revokeRole removes a group's grants for a role, and the role from those of its bindings that don't keep it.
 func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	forTables := role == controlpb.AccessTable && s.rules() >= base.TableRules
 	if !isAgentRole(role, s.rules()) && !forTables {
@@ -280,7 +280,9 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	}
 	s.file.noteRevoked(group, role)
 	for _, b := range changed {
-		s.takeRole(b, role)
+		if !s.keepsRole(b, role) {
+			s.takeRole(b, role)
+		}
 	}
 	s.config.dropOffersTo(group, role)
 	for _, g := range taken {
@@ -289,6 +291,13 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	s.effects.EndSessions(func(x Agent) bool { return x.Group == group && slices.Contains(x.Roles, role) })
 	s.config.beginRotation(group, key)
 	return base.Status{}
+}
+
+// keepsRole reports whether a binding keeps a revoked role, so that its agents can still log in for their other ones. Without grants, the
+// role allows nothing. That isn't so for the role mirror, and a binding of Terraform follows from its file and the revocations.
+func (s *Reader) keepsRole(b *Binding, role string) bool {
+	_, ofFile := s.file.bindings.Get(b.pb.GetName())
+	return s.rules() >= base.GuardRules && len(b.pb.GetRoles()) > 1 && role != controlpb.RoleMirror && !ofFile
 }
 
 // takeRole removes a role from a binding. If that was the binding's last role, it removes the binding.

@@ -34,7 +34,7 @@ type Revocation struct {
 	Roles    []string        `json:"role_arns"`      // roles that are denied everything
 	Name     string          `json:"policy_name"`
 	Deny     policy.Document `json:"policy"`
-	Bindings []string        `json:"bindings"` // bindings that are deleted or lose the role
+	Bindings []string        `json:"bindings"` // bindings that are deleted, or whose agents lose the access
 	Grants   []string        `json:"grants"`
 	Applied  bool            `json:"applied"`
 
