@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Agents with the jobs role (workers) lease tasks. The lease is part of the state, and only a command ends it: the task's result, the end
@@ -74,11 +75,21 @@ func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue,
 		if at := s.garbage.nextDue(sh.NameID, s.limits.DeletionDelay); at <= now && at < oldest {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_DELETION, name}, at
 		}
-		if at := s.sweepDue(sh); at <= now && at < oldest && !swept[sh.NameID] {
+		if at := s.sweepDue(sh); at <= now && at < oldest && !swept[sh.NameID] && !s.isUnusedDefault(session, name, sh) {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_SWEEP, name}, at
 		}
 	})
 	return due, oldest != base.Never
+}
+
+// isUnusedDefault reports whether a share is default, and has neither objects nor roles, although the worker's other shares have roles. A
+// grant for all shares covers it, but the bucket would refuse the worker's own credentials, and the sweep would fail for ever.
+func (s *State) isUnusedDefault(session uint64, name string, sh access.Share) (unused bool) {
+	if name != topic.DefaultShare || sh.Marked || len(sh.PB.GetRoles()) > 0 || s.usageOfShare(name).objects > 0 {
+		return false
+	}
+	s.eachShareOf(session, nil, func(_ string, other access.Share) { unused = unused || len(other.PB.GetRoles()) > 0 })
+	return unused
 }
 
 // eachShareOf calls f for the shares in which a session may have tasks, except those in skip.

@@ -118,6 +118,32 @@ func TestALongSweepLetsDeletionsRun(t *testing.T) {
 	}
 }
 
+// TestAWorkerWithRolesLeavesAnUnusedDefaultAlone: Terraform grants all shares, and creates roles only for those that it knows.
+func TestAWorkerWithRolesLeavesAnUnusedDefaultAlone(t *testing.T) {
+	a := newAccounts(t, Rules, "prod")
+	session, task := a.sweep()
+	a.must(a.apply(&controlpb.Command{Op: &controlpb.Command_FinishTask{
+		FinishTask: &controlpb.FinishTaskCommand{Session: session, Task: task, Failed: true},
+	}}))
+	expect := func(when string, want bool) {
+		t.Helper()
+		if due, some := a.s.NextTask(session, a.s.Time(), []string{"orders"}); some != want {
+			t.Errorf("%s, the next task is %v", when, due)
+		}
+	}
+	expect("with its own credentials", true)
+	role := &controlpb.ShareRole{Group: "worker", Role: controlpb.RoleJobs, RoleArn: "arn:aws:iam::111111111111:role/jobs"}
+	a.must(a.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{
+		Name: "orders", Bucket: "s3://orders", Roles: []*controlpb.ShareRole{role},
+	}}}))
+	a.must(a.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{
+		Name: "all", Group: "worker", Share: controlpb.AllShares, Access: controlpb.RoleJobs,
+	}}}))
+	expect("with a role for another share", false)
+	a.commit("prod", 1, withoutID, 0)
+	expect("once default has an object", true)
+}
+
 func TestASweepCannotMakeUpGroups(t *testing.T) {
 	for rules, want := range map[uint32]int{base.DeletionQueueRules - 1: 2, Rules: 1} {
 		a := newAccounts(t, rules, "prod")
