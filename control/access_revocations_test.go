@@ -261,7 +261,7 @@ func TestAgentsKeepTheirOtherRolesWhenOneIsRevoked(t *testing.T) {
 		both, _ := w.s.Binding("both")
 		_, writers := w.s.Binding("writers")
 		granted := slices.ContainsFunc(w.s.DescribeAccessConfig().GetGrants(), func(g *controlpb.Grant) bool { return g.GetGroup() == "lab" })
-		if !slices.Equal(both.GetRoles(), want) || writers || granted {
+		if !slices.Equal(both.GetRoles(), want) || writers != (rules == Rules) || granted {
 			t.Errorf("rules %d: left are %v", rules, w.s.DescribeAccessConfig())
 		}
 	}

@@ -271,7 +271,7 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	}
 	gone := 0 // bindings with admin that would be removed
 	for _, b := range changed {
-		if b.pb.GetAdmin() && len(b.pb.GetRoles()) == 1 {
+		if b.pb.GetAdmin() && len(b.pb.GetRoles()) == 1 && !s.keepsRole(b, role) {
 			gone++
 		}
 	}
@@ -293,11 +293,11 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	return base.Status{}
 }
 
-// keepsRole reports whether a binding keeps a revoked role, so that its agents can still log in for their other ones. Without grants, the
-// role allows nothing. That isn't so for the role mirror, and a binding of Terraform follows from its file and the revocations.
+// keepsRole reports whether a binding keeps a revoked role, so that its agents still log in for their other roles and for later grants.
+// Without grants, a role allows nothing, except for mirror. A binding of Terraform follows from its file and the revocations.
 func (s *Reader) keepsRole(b *Binding, role string) bool {
 	_, ofFile := s.file.bindings.Get(b.pb.GetName())
-	return s.rules() >= base.GuardRules && len(b.pb.GetRoles()) > 1 && role != controlpb.RoleMirror && !ofFile
+	return s.rules() >= base.GuardRules && role != controlpb.RoleMirror && !ofFile
 }
 
 // takeRole removes a role from a binding. If that was the binding's last role, it removes the binding.

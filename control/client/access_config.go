@@ -428,7 +428,7 @@ func (c *Client) RevokeGroup(ctx context.Context, name string) error {
 	return c.change(ctx, "revoke group "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: name}})
 }
 
-// RevokeRole removes a group's grants for a role, and the bindings that have no other.
+// RevokeRole removes a group's grants for a role, and ends the sessions of the agents that have it.
 func (c *Client) RevokeRole(ctx context.Context, group, role string) error {
 	return c.change(ctx, "revoke role "+role+" of group "+group, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{
 		RevokeRole: &controlpb.RevokeRole{Group: group, Role: role},

@@ -63,3 +63,34 @@ func TestAnExportRebuildsPartners(t *testing.T) {
 		t.Errorf("the second playground exports\n%s\nand the first\n%s", again, exported)
 	}
 }
+
+func TestRolesAreNeitherLeftOpenNorLeftOut(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,ads,lake")
+	shop := d.playing("shop")
+	shop.types(`{"id":1}`, "produce orders --create", 0)
+
+	shop.runs("revoke shop --share * --access table --yes")
+	shop.runs("grant list --group shop", "shop-jobs")
+
+	shop.saves("all.yaml", shop.runs("export", "bucket_role: true"))
+	shop.runs("share alter default --remove-role shop/jobs")
+	shop.runs("apply -f all.yaml")
+	shop.runs("share list -o json", "default-shop-jobs")
+
+	shop.runs("invite create ads --account ads --topic orders --topic scores:write --yes")
+	shop.types("", "revoke ads --access read,write --yes --iam-endpoint http://127.0.0.1:1", 1, "revoke ads --access read", "revoke ads --access write")
+	shop.lacks("", "grant list", "ads-")
+
+	shop.runs("invite create lake --account lake --topic orders:table --yes")
+	arn := regexp.MustCompile(`arn:[^"]*-lake-table`).FindString(shop.runs("share list -o json"))
+	shop.saves("lake.yaml", `
+shares: [{name: default, roles: [{group: lake, role: table, role_arn: "`+arn+`"}]}]
+grants: [{name: lake-tables, group: lake, share: default, access: table}]`)
+	shop.runs("apply --adopt -f lake.yaml")
+	shop.runs("grant delete lake-table-default")
+	shop.saves("lake.yaml", "shares: [{name: default}]")
+	shop.types("", "apply --prune -f lake.yaml --iam-endpoint http://127.0.0.1:1", 1, "is still open")
+	shop.runs("share list -o json", arn)
+}

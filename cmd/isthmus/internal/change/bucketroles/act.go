@@ -45,6 +45,9 @@ func (k *Keeper) carryOut(c *cluster, todo []task) error {
 	}
 	var unmendable []error
 	for _, t := range todo {
+		if t.trustsOthers {
+			notes = append(notes, fmt.Sprintf("the roles of %s at the bucket still trust its earlier identities. This changes that: %s", t.Group, reach.RolesCommand(t.Group)))
+		}
 		if unmendable = append(unmendable, t.fault); t.put {
 			if err := k.put(c, t); err != nil {
 				state := "is missing"
@@ -65,7 +68,7 @@ func (k *Keeper) carryOut(c *cluster, todo []task) error {
 			notes = append(notes, fmt.Sprintf("cannot check that %s is open: %v", t.Use, err))
 		}
 	}
-	if k.o.NoteTexts(notes); len(faults) > 0 && k.repairs == nil {
+	if k.o.NoteTexts(slices.Compact(notes)); len(faults) > 0 && k.repairs == nil {
 		faults = append(faults, errors.New(advice(groups)))
 	}
 	return errors.Join(append(unmendable, faults...)...)

@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // holdings are what decides the roles of one group.
@@ -121,7 +122,7 @@ type cluster struct {
 // bucket is what the shares of one bucket tell about it.
 type bucket struct {
 	account string // of AWS; empty: unknown
-	workers bool   // they use roles there
+	workers bool   // they use roles there, and not only for mirrors, where version 0.6 gave them one in any case
 }
 
 var errLockedOut = errors.New("the caller may not see grants")
@@ -157,6 +158,9 @@ func newCluster(f *reach.Map) *cluster {
 		Map: f, groups: index(f), shares: map[string]client.Share{}, terraforms: map[Use]*holdings{}, buckets: map[string]*bucket{},
 		workers: map[string]bool{}, mirrors: map[string]bool{}, users: map[string][]Use{},
 	}
+	for _, m := range f.Mirrors {
+		c.mirrors[m.Share] = true
+	}
 	byName := map[string]*bucket{}
 	for _, s := range f.Shares {
 		name := shares.BucketOf(s)
@@ -166,12 +170,10 @@ func newCluster(f *reach.Map) *cluster {
 		for _, r := range s.Roles {
 			c.users[r.ARN] = append(c.users[r.ARN], Use{s.Name, r.Group, r.Role})
 			if r.ARN != "" && r.Role == grants.Jobs {
-				b.workers, c.workers[s.Name] = true, true
+				c.workers[s.Name] = true
+				b.workers = b.workers || s.Name == topic.DefaultShare || !c.mirrors[s.Name]
 			}
 		}
-	}
-	for _, m := range f.Mirrors {
-		c.mirrors[m.Share] = true
 	}
 	return c
 }
@@ -198,6 +200,7 @@ type task struct {
 	flags *setup.Flags // nil: it is no part of the command's plan
 
 	put, open, shut bool
+	trustsOthers    bool  // the group's identities have changed. People may have chosen whom the role trusts, so it isn't rewritten unasked
 	optional        bool  // a failure to open or close it is only a note
 	fault           error // that no credentials can mend
 }
@@ -241,8 +244,9 @@ func (c *cluster) decide(t *task, was, now *holdings, repairs bool) bool {
 		t.put = repairs || closed || was.tables(t.Use) != hash || cmp.Or(role.Tables, hash) != hash // the roles of version 0.6 have no hash
 	default:
 		t.put = repairs && strings.HasPrefix(role.ARN, "arn:")
+		t.trustsOthers = !repairs && len(was.agents) > 0 && len(now.agents) > 0 && !slices.Equal(was.agents, now.agents) && !now.onServers
 	}
-	return t.put || t.open || t.fault != nil
+	return t.put || t.open || t.trustsOthers || t.fault != nil
 }
 
 // lacksTables returns an error if a group has a grant that Terraform has not written into its table role.
@@ -278,7 +282,7 @@ func (c *cluster) usesOwnCredentials(u Use, was, now *holdings, repairs bool) bo
 		return false
 	case !inBucket:
 		begins := anywhere && b.account != "" && (repairs || !c.wasInBucket(was, b)) // it uses roles, and comes to a further bucket
-		return none || (!isForeign && !b.workers && !begins)
+		return none || (!isForeign && !b.workers && !c.workers[u.Share] && !begins)
 	}
 	// Earlier versions gave the owner's groups roles only in the shares of mirrors, and left their first shares to their own credentials.
 	wasInUse := was.isGranted(u) && len(was.agents) > 0

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -60,10 +61,13 @@ func TestRolesFollowGrants(t *testing.T) {
 	own := shop(roleOf("acme", "fetch")).WithGrants(reads, grantOf("prod", "produce", "default", ""))
 	none := shop(roleOf("jobs", "jobs"), client.ShareRole{Group: "prod", Role: "produce"})
 	mixed := own.WithRole("scores", roleOf("prod", "fetch")).WithGrants(scores)
+	mirrored := own.WithRole("scores", roleOf("workers", "jobs"))
+	mirrored.Mirrors = []mirrortext.Mirror{{Topic: "copy", Share: "scores"}}
 	for name, c := range map[string]struct {
 		before, after reach.Facts
 		want          string
 	}{
+		"workers' role for a mirror":   {mirrored, mirrored.WithGrants(grantOf("prod", "fetch", "default", "")), ""},
 		"a partner writes back":        {withRoles, withRoles.WithGrants(grantOf("acme", "produce", "scores", "")), "put scores/acme/produce"},
 		"the owner reads a new share":  {withRoles, withRoles.WithGrants(scores), "put scores/prod/fetch"},
 		"a share without a cloud":      {withRoles, withRoles.WithGrants(grantOf("prod", "fetch", "local", "")), ""},

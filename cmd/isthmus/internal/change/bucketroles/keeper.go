@@ -171,7 +171,7 @@ func (k *Keeper) decide(c *cluster, before map[string]*holdings, groups []string
 			if k.results[u].Printed != "" { // once is enough
 				t.put = false
 			}
-			if t.put || t.open || t.shut || t.fault != nil {
+			if t.put || t.open || t.shut || t.trustsOthers || t.fault != nil {
 				todo = append(todo, t)
 			}
 		}

@@ -136,6 +136,7 @@ type Grant struct {
 	Create        bool     `yaml:"create" doc:"The group may create the topics that it may write."`
 	Until         End      `yaml:"until" doc:"The last day, such as 2027-12-31, a time, or a duration from the grant's creation, such as 30d, or never. Without this field, a grant keeps its expiry, and a new one has none."`
 	ConsumerGroup string   `yaml:"consumer_group" doc:"For the access offsets: the consumer group. A trailing * matches any suffix."`
+	BucketRole    bool     `yaml:"bucket_role" doc:"For the access jobs: apply creates the group's missing roles at the bucket. Your other groups there then get roles too, and don't use their own credentials."`
 	Waits         bool     `yaml:"waits" doc:"An offer that waits for its group. apply leaves it alone, because an admin would put it into effect unseen."`
 	CopyOf        string   `yaml:"copy_of" doc:"The grant for all shares that this one follows, as isthmus grant list -o json shows it. apply ignores such an entry."`
 	Unasked       bool     `yaml:"unasked" doc:"Ignored. isthmus grant list -o json shows it."`
@@ -143,6 +144,9 @@ type Grant struct {
 
 func (g *Grant) tidy() error {
 	g.Access, g.Unasked = grants.ParseAccess(g.Access), false
+	if g.BucketRole && g.Access != grants.Jobs {
+		return g.Faultf("bucket_role", "only a grant with access: jobs has this field")
+	}
 	if len(g.Except) > 0 && g.Share != controlpb.AllShares {
 		return g.Faultf("except", "only a grant with share: '*' has exceptions")
 	}

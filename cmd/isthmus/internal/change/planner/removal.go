@@ -73,7 +73,8 @@ func (p *Plan) grantsOf(r Removal) (all []client.AccessGrant) {
 		}
 	}
 	for _, g := range grants.WithOffers(p.was.AccessConfig) {
-		if g.Group == p.wish.Group && r.Topic == "" && g.Share == r.Share && !partners.IsTerm(g) {
+		inShare := g.Group == p.wish.Group && r.Topic == "" && g.Share == r.Share
+		if inShare && !partners.IsTerm(g) && (r.Access == "" || r.Access == g.Access) {
 			all = append(all, g)
 		}
 	}

@@ -16,8 +16,10 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Apply makes the changes of a plan. If it fails, the changes so far stay, and a new plan has the rest.
@@ -34,6 +36,9 @@ func (p *Plan) Apply(ctx context.Context, o *cli.Operator) error {
 	done := map[id]bool{}
 	err := p.apply(ctx, o, done)
 	if err == nil {
+		err = p.createWorkersRoles(o)
+	}
+	if err == nil {
 		err = p.applyPartners(ctx, o, done)
 		err = errors.Join(err, p.applyToGuests(ctx, o, done))
 	}
@@ -41,6 +46,44 @@ func (p *Plan) Apply(ctx context.Context, o *cli.Operator) error {
 		return fmt.Errorf("%w\n%d of %d changes were made: apply the files again to make the rest", err, made, len(p.Changes))
 	}
 	return err
+}
+
+// createWorkersRoles creates the roles that grants ask for. The roles of other groups depend on whether the workers have some.
+func (p *Plan) createWorkersRoles(o *cli.Operator) error {
+	keeper := bucketroles.Of(o)
+	home, _ := p.after[id{shareKind, topic.DefaultShare}].(*share)
+	var groups []string
+	for _, g := range p.withRoles {
+		for _, s := range allOf[*share](p.after) {
+			isBeside := home != nil && s.Bucket == home.Bucket && !slices.Contains(g.Except, s.Name)
+			isCovered := g.Share == s.Name || (g.Share == controlpb.AllShares && isBeside)
+			if isCovered && p.after[roleID(s.Name, g.Group, g.Access)] == nil {
+				keeper.Plan(bucketroles.Use{Share: s.Name, Group: g.Group, Access: g.Access}, keeper.Flags)
+				groups = append(groups, g.Group)
+			}
+		}
+	}
+	if len(groups) == 0 {
+		return nil
+	}
+	return keeper.Match(groups...)
+}
+
+// runLate makes the late changes. It closes the roles that have lost their grants before it removes any, because nothing finds them then.
+func runLate(ctx context.Context, o *cli.Operator, now world, late []*Change, done map[id]bool) error {
+	first, groups := len(late), []string(nil)
+	for i, c := range late {
+		if r, is := c.old.(*role); is && c.Action == Delete {
+			first, groups = min(first, i), append(groups, r.Group)
+		}
+	}
+	if err := newScript(now, now, late[:first]).run(ctx, o, done); err != nil || len(groups) == 0 {
+		return err
+	}
+	if err := bucketroles.Of(o).Match(groups...); err != nil {
+		return err
+	}
+	return newScript(now, now, late[first:]).run(ctx, o, done)
 }
 
 func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) error {
@@ -56,7 +99,7 @@ func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) err
 		return failed
 	}
 	if failed = p.recheckRemovals(now); failed == nil {
-		failed = newScript(now.cluster.objects, now.cluster.objects, late).run(ctx, o, done)
+		failed = runLate(ctx, o, now.cluster.objects, late, done)
 	}
 	unused, deleted := labelChanges{}, map[id]bool{}
 	for _, c := range late {

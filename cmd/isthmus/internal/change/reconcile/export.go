@@ -5,8 +5,10 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -21,6 +23,14 @@ func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
 		if s.Bucket == home.Bucket {
 			s.LeaveOutStorage(usual)
 		}
+	}
+	for i, g := range f.Grants { // in an empty cluster, nothing else shows that the bucket is used with roles
+		in := g.Share
+		if in == controlpb.AllShares {
+			in = topic.DefaultShare
+		}
+		r, named := x.objects[roleID(in, g.Group, grants.Jobs)].(*role)
+		f.Grants[i].BucketRole = g.Access == grants.Jobs && named && x.isDerived(r)
 	}
 	f.Shares = those(f.Shares, func(s clusterfile.Share) bool {
 		return s.Name != topic.DefaultShare || len(s.Roles) > 0 || s.Listing != clusterfile.Listing{}

@@ -98,6 +98,9 @@ func (x *grant) complete(p *Plan, old object) error {
 		}
 		return x.Faultf("share", "a grant for a prefix or for all topics needs this field")
 	}
+	if x.BucketRole { // it is no part of the grant
+		x.BucketRole, p.withRoles = false, append(p.withRoles, x)
+	}
 	was, _ := old.(*grant)
 	x.Except = bindings.SortedNames(x.Except)
 	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || was.Group != x.Group {

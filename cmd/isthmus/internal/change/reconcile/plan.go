@@ -37,14 +37,15 @@ type Plan struct {
 	// Foreign is how many of the files' objects came from elsewhere, so that they won't be pruned.
 	Foreign int `json:"foreign"`
 
-	options Options
-	cluster *Cluster
-	labels  *labels
-	revoked map[string]string    // see revokedGroups
-	named   []*Change            // every object of the files, changed or not
-	after   world                // with all that the files name, and before anything is pruned
-	offers  []client.AccessGrant // that will wait for their groups
-	renewed []*grant             // that keep an approved end instead of the file's
+	options   Options
+	cluster   *Cluster
+	labels    *labels
+	revoked   map[string]string    // see revokedGroups
+	named     []*Change            // every object of the files, changed or not
+	after     world                // with all that the files name, and before anything is pruned
+	offers    []client.AccessGrant // that will wait for their groups
+	withRoles []*grant             // whose entries have bucket_role
+	renewed   []*grant             // that keep an approved end instead of the file's
 
 	partners       knownPartners
 	released       []object          // that stay, and lose their labels because other entries describe them now

@@ -146,13 +146,10 @@ func (r Revocation) AtPlane(ctx context.Context, c revoker) error {
 	ctx, cancel := context.WithTimeout(ctx, cli.Timeout)
 	defer cancel()
 	// Also without bindings and grants: the group may have logins for tables, and Terraform may give it more later.
-	var err error
 	if r.Role == "" {
-		err = c.RevokeGroup(ctx, r.Group)
-	} else if err = c.RevokeRole(ctx, r.Group, r.Role); errors.Is(err, client.ErrDenied) && len(r.Bindings)+len(r.Grants) == 0 {
-		err = nil // closing only bucket roles needs no admin
+		return UnlessNotFound(c.RevokeGroup(ctx, r.Group))
 	}
-	return UnlessNotFound(err)
+	return UnlessNotFound(c.RevokeRole(ctx, r.Group, r.Role))
 }
 
 // UnlessNotFound drops the refusal that says that there was nothing to change.

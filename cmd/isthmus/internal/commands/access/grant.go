@@ -17,7 +17,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -52,17 +51,6 @@ func newGrant() *cobra.Command {
 
 func restoreGrant(ctx context.Context, o *cli.Operator, name string) error {
 	return o.Client.RestoreGrant(o.Life, name)
-}
-
-// terraformsGrants returns some grants of the cluster's access file, without their ends.
-func terraformsGrants(ctx context.Context, o *cli.Operator, wanted func(client.AccessGrant) bool) (some []client.AccessGrant, err error) {
-	c, err := reading.Of(ctx, o.Client, reading.Terraform)
-	for _, x := range c.Files.GetAccessFile().GetGrants() {
-		if g := (client.AccessGrant{Name: x.GetName(), Group: x.GetGroup(), Share: x.GetShare(), Access: x.GetAccess(), Topic: x.GetTopic(), Prefix: x.GetPrefix()}); wanted(g) {
-			some = append(some, g)
-		}
-	}
-	return some, err
 }
 
 func newGrantList() *cobra.Command {

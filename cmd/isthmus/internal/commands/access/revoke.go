@@ -98,11 +98,9 @@ and iam:DeleteRolePolicy in the bucket's account.`,
 		}
 		bucketroles.ClosesRolesItself(o)
 		for _, access := range c.accesses {
-			if err := c.revoke(ctx, o, w, group, access); err != nil {
-				return err
-			}
+			err = errors.Join(err, c.revoke(ctx, o, w, group, access)) // a failure must not leave the next access open
 		}
-		return nil
+		return err
 	})
 }
 
