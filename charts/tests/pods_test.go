@@ -24,7 +24,7 @@ groups:
 grants:
   - {name: prod, group: prod, share: default, access: produce, create: true}
   - {name: analytics, group: analytics, share: default, access: fetch}
-  - {name: maintenance, group: maintenance, share: default, access: jobs}
+  - {name: maintenance, group: maintenance, share: "*", access: jobs}
 bindings:
   - {name: operators, match: {method: mtls, uri: "spiffe://lab/operator"}, grant: {admin: true}}
   - {name: prod, match: {method: mtls, uri: "spiffe://lab/prod"}, grant: {group: prod, roles: [produce]}}

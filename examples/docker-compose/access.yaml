@@ -5,7 +5,7 @@ groups:
   - {name: analytics, roles: [fetch], note: another account}
 grants:
   - {name: prod-events, group: prod, share: default, access: produce, create: true}
-  - {name: prod-jobs, group: prod, share: default, access: jobs}
+  - {name: prod-jobs, group: prod, share: "*", access: jobs}
   - {name: analytics-events, group: analytics, share: default, access: fetch, topic: events}
 bindings:
   - name: operators
