@@ -24,6 +24,7 @@ func (w *world) deployAccess(id, text string) (hash string, stop func()) {
 	w.t.Helper()
 	w.PutObject("bucket", "streams/main/meta/access.yaml", []byte(text))
 	c := w.diskless(id)
+	c.PublishPin = false // as with the default inputs of the Terraform module
 	c.Access = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))
 	_, stop = w.deploy(c)
 	return c.Access, stop
