@@ -50,6 +50,7 @@ type form struct {
 	Next          string      // replaces Back after the change; it may be empty
 	Address       string      // that the browser's history keeps for a form that was sent; it may be empty
 	Fault         string      // why the change wasn't made
+	Remedy        []choice    // the form of a command that Fault has advised
 	Result        *result     // nil: the change hasn't been made
 	Full          string      // the address of an embedded form's own page, if that has more fields
 	embedded      bool        // in another page
@@ -206,7 +207,10 @@ func (f *form) check() error {
 			return fmt.Errorf("choose one of the options of “%s”", label)
 		}
 	}
-	return f.Filter.check()
+	if err := f.Filter.check(); err != nil {
+		return errors.New(f.inFormsWords(err.Error()))
+	}
+	return nil
 }
 
 // suggestions limits the names that a field suggests.
@@ -307,7 +311,7 @@ func (v *visit) run(f *form) *page {
 	// A command that changes terms keeps the steps that it has made. A revocation has no plan, but says what it will do before its first step.
 	began := confirmed.Matched || (f.group != "" && !f.Planned && out.Notes != "")
 	if err != nil && !began {
-		f.Fault = f.inFormsWords(out.Notes + err.Error())
+		f.Fault = f.inFormsWords(v.offerRemedy(f, out.Notes+err.Error()))
 		return f.page(statusOf(err))
 	}
 	if f.Result = f.resultOf(out); err != nil {

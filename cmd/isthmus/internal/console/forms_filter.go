@@ -93,7 +93,7 @@ func (p *filterForm) expand(t *controlpb.TopicSchemas) error {
 	}
 	rest, asked := rules.Rest{Drop: split([]string{p.Drop}, ",")}, &mirrorpb.Filter{Envelope: p.Envelope, Keep: rules.WithStar(p.keep, p.Rest), Hash: p.hash}
 	if len(leaves) == 0 && rest.NeedsLeaves(asked) {
-		return errors.New("the topic has no schema, and the console reads no records: name the fields to keep, or use --drop or --keep-rest on the command line")
+		return errors.New("the topic has no schema, and the console reads no records: name the fields to keep, or run the command below in a terminal")
 	}
 	listed, notes, err := rest.Expand(asked, leaves)
 	if err != nil {

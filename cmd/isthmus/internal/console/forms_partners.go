@@ -235,13 +235,17 @@ func (f *form) warnOfRoles() {
 	}
 }
 
-// partnerFormFor returns the link to the form that runs a command which isthmus why advises, if that command changes a partner's terms.
-func (v *visit) partnerFormFor(group, command string) (choice, bool) {
+// partnerFormFor returns the link to the form that runs an advised command, if that command changes a partner's terms.
+func (v *visit) partnerFormFor(group, command, back string) (choice, bool) {
+	values, pairs := map[string]string{}, []string{"group", group, "back", back}
+	if share, found := strings.CutPrefix(command, "isthmus revoke "+group+" --share "); found && !strings.ContainsAny(share, " '") {
+		return choice{Label: "Remove the share " + short(share), Link: link("/do/partner-remove", append(pairs, "share", share)...)}, true
+	}
+	command, widens := strings.CutSuffix(command, " --widen-filters")
 	_, flags, found := strings.Cut(command, "isthmus invite create "+group+" --")
 	if !found {
 		return choice{}, false
 	}
-	values, pairs := map[string]string{}, []string{"group", group, "back", v.here()}
 	for flag := range strings.SplitSeq(flags, " --") {
 		name, value, _ := strings.Cut(flag, " ")
 		if !slices.Contains([]string{"topic", "access", "until", "mirror"}, name) || values[name] != "" || strings.ContainsAny(value, " '") {
@@ -252,6 +256,8 @@ func (v *visit) partnerFormFor(group, command string) (choice, bool) {
 	}
 	r, _ := v.termsOf(group)
 	switch {
+	case widens:
+		return choice{Label: "Change the filter", Link: link("/do/partner-topic", pairs...)}, true
 	case values["mirror"] != "":
 		return choice{Label: "Give " + group + " a copy", Link: link("/do/partner-topic", pairs...)}, true
 	case values["topic"] == "" || r.has(values["topic"], grants.ParseAccess(cmp.Or(values["access"], fetch))):

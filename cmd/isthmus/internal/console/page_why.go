@@ -60,7 +60,7 @@ func (v *visit) why() *page {
 	for _, c := range a.Checks {
 		s := step{Check: c, Class: resultClasses[c.Result]}
 		s.Command = play.Pasted(c.Command)
-		if form, found := v.partnerFormFor(q.Group, c.Command); found && v.rights.Decides(a.Share) {
+		if form, found := v.partnerFormFor(q.Group, c.Command, v.here()); found && v.rights.Decides(a.Share) {
 			form.Class = "primary"
 			s.Command, s.Actions = "", []choice{form}
 		} else if f := c.Form; f != nil {

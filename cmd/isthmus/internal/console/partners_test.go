@@ -426,7 +426,7 @@ func TestWhyOffersTheFormOfItsAdvice(t *testing.T) {
 	} {
 		var offered choice
 		s.console.build(httptest.NewRequest(http.MethodGet, "/why", nil), Person{Name: "admin"}, func(v *visit) *page {
-			offered, _ = v.partnerFormFor("acme", "isthmus invite create "+advised)
+			offered, _ = v.partnerFormFor("acme", "isthmus invite create "+advised, "/why")
 			return &page{}
 		})
 		if (offered.Link == "") != (want == "") {
