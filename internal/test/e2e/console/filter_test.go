@@ -61,10 +61,10 @@ func TestOneFormOpensAPartOfATopic(t *testing.T) {
 	b.fill("keep", "id", "hash", "customer.id", "hash", "@key", "where", "tenant=hidden-tenant\nid>0")
 	b.await("the form shows the filter", `document.querySelector(".command code").textContent.includes("--where 'id>0' --keep id --hash @key,customer.id")`)
 	b.click("form.change", "Create the grant")
-	b.shows("#passes", "tenant=hidden-tenant, and id>0", "Kept: id", "Hashed: @key, customer.id")
+	b.shows("#plan", "tenant=hidden-tenant, and id>0", "Kept: id", "Hashed: @key, customer.id")
 	b.inspect("form with a filter")
-	b.click("#passes", "Confirm")
-	b.shows("main", "Done", "Hashed: @key, customer.id")
+	b.click("#plan", "Confirm")
+	b.shows("main", "Done", "id, hashed @key, hashed customer.id")
 
 	const mirror = "/topics/orders-for-acme"
 	for _, address := range []string{"/topics/orders", "/map", "/access", "/access/grants", "/access/reviews", "/do/review?share=default", "/do/review?share=for-acme", mirror} {

@@ -24,14 +24,10 @@ var shownPassword = regexp.MustCompile(`(?m)^password:? +(\S+)$`)
 // TestAnOwnerInvitesAGuest logs in with each password that the console shows.
 func TestAnOwnerInvitesAGuest(t *testing.T) {
 	t.Parallel()
-	browser, address := startBrowser(t), freeport.Of(t)
-	shop := []string{"XDG_CACHE_HOME=" + t.TempDir(), "ISTHMUS_PLAY=shop"}
-	playground := start(t, shop[:1], "playground", "--accounts", "shop,ads", "--kafka", "127.0.0.1:0", "--catalog", "127.0.0.1:0")
-	eventually.True(t, "the playground is ready", func() bool { return strings.Contains(playground.Tail(math.MaxInt), "Ctrl-C stops it") })
+	p, address := startPlayground(t, "shop,ads"), freeport.Of(t)
+	shop := p.as("shop")
 	sh(t, shop, `printf '%s\n' '{"id":1,"tenant":"globex"}' '{"id":2,"tenant":"acme"}' | isthmus produce orders --create`)
-	console := start(t, shop, "console", "--open=false")
-	eventually.True(t, "the console prints its link", func() bool { return printedLink.MatchString(console.Tail(math.MaxInt)) })
-	b := openTab(t, browser, printedLink.FindStringSubmatch(console.Tail(math.MaxInt))[1])
+	b, console := p.openConsole(t)
 
 	b.open("/do/invite?topic=orders")
 	b.click("main", "A guest, who runs nothing")
@@ -44,7 +40,7 @@ func TestAnOwnerInvitesAGuest(t *testing.T) {
 		t.Errorf("the page asks %d times:\n%s", n, b.text("main"))
 	}
 	b.click("#plan", "Confirm")
-	b.shows("#password", address, "begin with acme-")
+	b.shows("#password", address, "orders-for-acme", "begin with acme-")
 	b.inspect("a guest is invited")
 	first := b.passwordOnce()
 	guest := guestAt(t, address, first)
@@ -75,7 +71,7 @@ func TestAnOwnerInvitesAGuest(t *testing.T) {
 
 	b.open("/audit?show=all")
 	b.shows("main", "as a guest")
-	logs := console.Tail(math.MaxInt) + playground.Tail(math.MaxInt)
+	logs := console.Tail(math.MaxInt) + p.Tail(math.MaxInt)
 	for place, text := range map[string]string{"the audit": b.text("main"), "a log": logs} {
 		if strings.Contains(text, first) || strings.Contains(text, second) {
 			t.Errorf("%s has a password", place)

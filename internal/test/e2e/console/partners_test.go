@@ -3,12 +3,9 @@
 package console
 
 import (
-	"math"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // rowOf selects a partner's row in Access.
@@ -17,11 +14,8 @@ func rowOf(group string) string { return `tr:has([href="/access/partners/` + gro
 // TestAnOwnerChangesWhatPartnersGet does every job from a partner's row, in a playground, and asks the partner what it can read.
 func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	t.Parallel()
-	browser, cache := startBrowser(t), "XDG_CACHE_HOME="+t.TempDir()
-	playground := start(t, []string{cache}, "playground", "--accounts", "shop,analytics,acme,ads", "--kafka", "127.0.0.1:0", "--catalog", "127.0.0.1:0")
-	eventually.True(t, "the playground is ready", func() bool { return strings.Contains(playground.Tail(math.MaxInt), "Ctrl-C stops it") })
-	as := func(account string) []string { return []string{cache, "ISTHMUS_PLAY=" + account} }
-	sh(t, as("shop"), `
+	p := startPlayground(t, "shop,analytics,acme,ads")
+	sh(t, p.as("shop"), `
 		for topic in orders refunds prices; do isthmus topic create $topic; done
 		printf '%s\n' '{"id":1,"tenant":"acme","total":30,"email":"ada@example.com"}' '{"id":2,"tenant":"globex","total":5,"email":"bob@example.com"}' > $HOME/records
 		isthmus produce orders < $HOME/records
@@ -30,14 +24,9 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 		isthmus invite create analytics --account analytics --topic orders --yes > $HOME/analytics
 		isthmus invite create ads --account ads --topic prices --mirror --until 10d --yes
 		for partner in acme analytics; do ISTHMUS_PLAY=$partner isthmus join --yes < $HOME/$partner; done`)
-	reads := func(topic, want string) {
-		t.Helper()
-		eventually.True(t, "acme reads "+want, func() bool { return sh(t, as("acme"), "isthmus consume "+topic+" || true") == want })
-	}
+	reads := func(topic, want string) { p.awaitRecords(t, "acme", topic, want) }
 	reads("orders-for-acme", `{"id":1,"total":30,"email":"ada@example.com"}`)
-	console := start(t, as("shop"), "console", "--open=false")
-	eventually.True(t, "the console prints its link", func() bool { return printedLink.MatchString(console.Tail(math.MaxInt)) })
-	b := openTab(t, browser, printedLink.FindStringSubmatch(console.Tail(math.MaxInt))[1])
+	b, _ := p.openConsole(t)
 
 	b.click("nav.tabs", "Access")
 	b.shows(rowOf("acme"), "AWS 444444444444", "read orders", "tenant=acme: id, total, email", "caught up")
@@ -63,7 +52,7 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	b.click("#plan", "Confirm")
 	b.shows("main", "Done", "Changed acme's access")
 	b.inspect("a filter is changed")
-	sh(t, as("shop"), `echo '{"id":3,"tenant":"acme","total":7,"email":"ada@example.com"}' | isthmus produce orders`)
+	sh(t, p.as("shop"), `echo '{"id":3,"tenant":"acme","total":7,"email":"ada@example.com"}' | isthmus produce orders`)
 	reads("orders-for-acme", `{"id":3,"total":7}`)
 
 	b.click("main", "Continue")
@@ -79,7 +68,7 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	b.click(rowOf("acme"), "Renew")
 	b.fill("until", inDays(200).Format(time.DateOnly))
 	b.click("form.change", "Preview the change")
-	sh(t, as("shop"), "isthmus invite create acme --topic prices --mirror --yes")
+	sh(t, p.as("shop"), "isthmus invite create acme --topic prices --mirror --yes")
 	b.click("#plan", "Confirm")
 	b.shows("#plan", "this is another plan", "prices")
 	b.inspect("a plan has changed")
@@ -104,7 +93,7 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	b.shows("#plan", "This deletes the topic refunds-for-acme")
 	b.click("#plan", "Confirm")
 	b.shows("h1", "Done")
-	if topics := sh(t, as("shop"), "isthmus topic list"); strings.Contains(topics, "refunds-for-acme") || !strings.Contains(topics, "orders-for-acme") {
+	if topics := sh(t, p.as("shop"), "isthmus topic list"); strings.Contains(topics, "refunds-for-acme") || !strings.Contains(topics, "orders-for-acme") {
 		t.Errorf("the topics are:\n%s", topics)
 	}
 	reads("orders-for-acme", `{"id":3,"total":7}`)
