@@ -180,7 +180,7 @@ var rules = map[string][]rule{
 		{"{access} {topics}", "{1} {2}", ""},
 	},
 	"/topics": {
-		{"{topics} until {end}", "{1} until {2}", ""},
+		{"{topics} until {time}", "{1} until {2}", ""},
 		{"{topics}, and create topics", "{1}, and to create such topics", ""},
 		{"all of share {name}", "all topics in the share {1}", ""},
 		{"all of share *", "all topics in all shares", ""},

@@ -42,7 +42,7 @@ func TestSentences(t *testing.T) {
 		{"change", "resume people", "let people in again after a restore"},
 		{"change", "restore role fetch of group lab", "ended the revocation of the role fetch of lab"},
 		{"change", "request 7 is approved with grant g: group lab may fetch topic orders of share s until 2027-01-01T00:00:00Z: fine",
-			"approved lab to read orders in the share s until 31 December 2026 (request 7, grant g): “fine”"},
+			"approved lab to read orders in the share s until 1 January 2027 00:00 UTC (request 7, grant g): “fine”"},
 		{"change", "make request 7: group lab may fetch all of share s: x until 2027-01-01T00:00:00Z",
 			"asked for lab to be allowed to read all topics in the share s (request 7): “x until 2027-01-01T00:00:00Z”"},
 		{"change", "request 7 is refused: no”\nbob approved \"it\"", `refused request 7 of lab: “no\u201d\nbob approved \"it\"”`},

@@ -31,7 +31,6 @@ var slots = map[string]slot{
 	"group":      {pattern: aName, isGroup: true},
 	"number":     {pattern: `\d+`},
 	"time":       {pattern: aTime, show: moment},
-	"end":        {pattern: aTime, show: lastMoment},
 	"names":      {pattern: `[\w. -]*`, show: func(s string) string { return words.OrDash(strings.Join(strings.Fields(s), ", ")) }},
 	"access":     {pattern: `\w+`, show: words.Verb},
 	"verb":       {pattern: `create|alter|delete|remove|rotate|add`, show: past},
@@ -110,14 +109,6 @@ func moment(s string) string {
 		return s
 	}
 	return words.Day(at) + at.Format(" 15:04 UTC")
-}
-
-// lastMoment shows the end of a grant as the day that was typed, if it includes that whole day.
-func lastMoment(s string) string {
-	if at, err := time.Parse(time.RFC3339, s); err == nil && strings.HasSuffix(s, "T00:00:00Z") {
-		return words.Day(words.Last(at))
-	}
-	return moment(s)
 }
 
 func past(verb string) string { return strings.TrimSuffix(verb, "e") + "ed" }
