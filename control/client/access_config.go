@@ -256,6 +256,24 @@ func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) 
 	return w, nil
 }
 
+// After returns the bindings and grants as they are once a request has put and removed bindings, and removed grants. All else stays.
+func (w AccessConfig) After(r *controlpb.ChangeRequest) AccessConfig {
+	w.Bindings, w.Grants = slices.Clone(w.Bindings), slices.Clone(w.Grants)
+	goneBindings, goneGrants := map[string]bool{}, map[string]bool{}
+	var put []*controlpb.Binding
+	for _, c := range append([]*controlpb.WallChange{r.GetChange()}, r.GetMore()...) {
+		goneBindings[c.GetRemoveBinding()], goneGrants[c.GetRemoveGrant()] = true, true
+		if b := c.GetPutBinding(); b != nil {
+			goneBindings[b.GetName()], put = true, append(put, b)
+		}
+	}
+	w.Grants = slices.DeleteFunc(w.Grants, func(g AccessGrant) bool { return goneGrants[g.Name] })
+	w.Bindings = append(slices.DeleteFunc(w.Bindings, func(b Binding) bool { return goneBindings[b.Name] }), bindingsOf(put)...)
+	slices.SortFunc(w.Bindings, func(a, b Binding) int { return cmp.Compare(a.Name, b.Name) })
+	w.Open = w.Open && len(put) == 0
+	return w
+}
+
 func encryptionOf(in []*controlpb.ShareEncryption) map[string]ShareEncryption {
 	out := make(map[string]ShareEncryption, len(in))
 	for _, e := range in {

@@ -283,7 +283,7 @@ func (k *Keeper) Made(u Use, result setup.BucketRoleResult) {
 // grant came too early to close the role. So Orphan names it, or nothing would know that it is closed, and has it closed.
 func (k *Keeper) Orphan(share string, role client.ShareRole) error {
 	u := Use{share, role.Group, role.Role}
-	c, err := k.read()
+	c, err := k.read(nil)
 	if err != nil {
 		return fmt.Errorf("%s may be open without a grant: %w", u, err)
 	}

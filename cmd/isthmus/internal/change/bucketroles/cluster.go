@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -125,15 +124,17 @@ type bucket struct {
 	workers bool   // they use roles there, and not only for mirrors, where version 0.6 gave them one in any case
 }
 
-var errLockedOut = errors.New("the caller may not see grants")
-
-func (k *Keeper) read() (c *cluster, err error) {
+// read reads the cluster. With a request, it returns the cluster as that will leave it.
+func (k *Keeper) read(after *controlpb.ChangeRequest) (c *cluster, err error) {
 	err = k.o.Within(func(ctx context.Context) error {
 		r, err := reading.Of(ctx, k.o.Client, reading.Reach)
-		if errors.Is(err, client.ErrDenied) { // a new binding may have locked the caller out
-			return errLockedOut
-		} else if err != nil {
+		if err != nil {
 			return err
+		}
+		if after != nil {
+			next := r.Reach.Facts
+			next.AccessConfig = next.After(after)
+			r.Reach = next.Map()
 		}
 		if c = newCluster(r.Reach); len(k.planned) == 0 && !slices.ContainsFunc(r.Shares, shares.AtCloud) {
 			return nil

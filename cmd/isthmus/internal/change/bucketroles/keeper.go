@@ -107,6 +107,16 @@ func (k *Keeper) finish() error {
 	return k.match(slices.Collect(maps.Keys(k.named)), true)
 }
 
+// unfinished returns the groups whose roles finish would change in a cluster.
+func (k *Keeper) unfinished(c *cluster, before map[string]*holdings) (groups []string) {
+	trial := *k
+	trial.planned, trial.matched = maps.Clone(k.planned), maps.Clone(k.matched)
+	for _, t := range trial.decide(c, before, slices.AppendSeq(changedGroups(before, c.groups), maps.Keys(k.named))) {
+		groups = append(groups, t.Group)
+	}
+	return groups
+}
+
 // Match makes the roles of some groups match their grants now, for a command that needs them before it ends. Its errors are not repeated then.
 func (k *Keeper) Match(groups ...string) error { return k.match(groups, false) }
 
@@ -117,10 +127,8 @@ func (k *Keeper) match(groups []string, alsoChanged bool) error {
 	before := index(watchOf(k.o).before)
 	var faults []error
 	for round := 0; ; round++ {
-		c, err := k.read()
-		if errors.Is(err, errLockedOut) {
-			break
-		} else if err != nil {
+		c, err := k.read(nil)
+		if err != nil {
 			faults = append(faults, fmt.Errorf("cannot tell whether the roles at the bucket match the grants: %w\n%s", err, advice(groups)))
 			break
 		}

@@ -39,9 +39,14 @@ func randomFile(r *rand.Rand, authority []byte, round int) string {
 	}
 	documents = append(documents, fmt.Sprintf("groups: [{name: makers}]\nsubjects: [{group: makers, name: common, %s}, {group: makers, compatibility: %s}]\n", history(1), one("default", "backward", "full")))
 	var topics []string
-	for _, s := range []string{"a", "b"} { // not at a cloud, where grants would need roles
-		role := "roles: [{group: outside, role: " + one("read", "jobs") + ", role_arn: 'arn:aws:iam::111111111111:role/" + one("x", "y") + "'}]"
-		if !add("shares", "name: %s, bucket: 'mem://bucket-%[1]s'%s", s, maybe("region: eu-west-1")+maybe("owner: "+text())+maybe(role)) {
+	for _, s := range []string{"a", "b"} {
+		roles := []string{"{group: outside, role: " + one("read", "jobs") + ", role_arn: 'arn:aws:iam::111111111111:role/" + one("x", "y") + "'}"}[:r.IntN(2)]
+		for _, g := range []string{"prod", "lab"} { // a grant without its role would need credentials for AWS
+			for _, access := range []string{"read", "write", "table"} {
+				roles = append(roles, fmt.Sprintf("{group: %s, role: %s, role_arn: 'arn:aws:iam::111111111111:role/%s-%[1]s-%[2]s'}", g, access, s))
+			}
+		}
+		if !add("shares", "name: %s, bucket: 's3://bucket-%[1]s?endpoint=http://127.0.0.1:1'%s", s, maybe("region: eu-west-1")+maybe("owner: "+text())+", roles: ["+strings.Join(roles, ", ")+"]") {
 			continue
 		}
 		for i, name := range []string{s + "-1", s + ".2"} {
@@ -101,9 +106,9 @@ func TestExportApplyExport(t *testing.T) {
 			copied := c.file("copy", c.says("export -o "+[]string{"table", "json"}[seed%2]))
 			c.says("diff -f " + copied)
 			for _, from := range []string{file, copied} {
-				empty := startCluster(t).as("admin") // apply reads the grants again after the first binding
+				empty := startCluster(t)
 				empty.says("apply -f " + from)
-				if again := empty.says("export"); again != exported || empty.ids() != c.ids() {
+				if again := empty.as("admin").says("export"); again != exported || empty.as("admin").ids() != c.ids() {
 					t.Fatalf("the file\n%s\ngave\n%s\nbut %s gives an empty cluster\n%s", text, exported, from, again)
 				}
 			}
