@@ -14,7 +14,7 @@ import (
 // Plan lists what to revoke: all of a group's access, or one role. It leaves out a bucket role that is also used for something else, and
 // returns an error for it. The rest of the plan still holds: an owner who names one role twice must not prevent a revocation.
 func Plan(w client.AccessConfig, group, role string) (Revocation, error) {
-	r := Revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
+	r := Revocation{Group: group, Role: role, Name: cloudsetup.RevokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
 	others := map[string]string{}
 	for _, s := range w.Shares {
 		for _, x := range s.Roles {

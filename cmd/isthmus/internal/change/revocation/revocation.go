@@ -24,9 +24,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// revokedPolicy is the name of the inline policy that denies a role everything.
-const revokedPolicy = "IsthmusRevoked"
-
 // Revocation describes what revoking changes at IAM and at the control plane.
 type Revocation struct {
 	Group    string          `json:"group"`
@@ -175,7 +172,7 @@ func denyRoles(ctx context.Context, api *iamapi.Client, r Revocation) error {
 
 // ChangeRole closes a role of AWS, or opens it again. marks are the places where shares name it. The caller has checked the account.
 func ChangeRole(o *cli.Operator, marks []client.ClosedRole, endpoint string, open, wasClosed bool) error {
-	r := Revocation{Roles: []string{marks[0].ARN}, Name: revokedPolicy, Deny: policy.DenyAll()}
+	r := Revocation{Roles: []string{marks[0].ARN}, Name: cloudsetup.RevokedPolicy, Deny: policy.DenyAll()}
 	c, err := iamConfig(o.Life, r.Roles)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/clouds/iamapi"
@@ -142,7 +143,7 @@ func TestI6RevokeFindsRolesThatNoShareNames(t *testing.T) {
 	}
 	try := func() (r Revocation, notes string, err error) {
 		var said strings.Builder
-		r = Revocation{Group: "ana", Name: revokedPolicy, Deny: policy.DenyAll()}
+		r = Revocation{Group: "ana", Name: cloudsetup.RevokedPolicy, Deny: policy.DenyAll()}
 		err = r.alsoUnnamed(&cli.Operator{Life: t.Context(), Err: &said}, api, UnnamedRoles(w, "main", r))
 		return r, said.String(), err
 	}

@@ -34,11 +34,17 @@ type awsRole struct {
 	model        string            // name of the role from which a new one inherits; empty: none
 	notInherited string            // after createRole: why the role may lack what its model has
 
+	reopens bool // no share names it, so nothing would tell that a revocation has closed it
+	existed bool // after putRole
+
 	// Of a table role.
 	keepsTrust bool            // if it exists
 	gainsLast  bool            // a trust that it keeps gains the last statement
 	itself     policy.Document // lets it assume itself. It is a policy of its own, so that it stays for as long as the trust does
 }
+
+// RevokedPolicy is the name of the inline policy that denies a role everything.
+const RevokedPolicy = "IsthmusRevoked"
 
 type inlinePolicy struct{ name, text string }
 
@@ -63,7 +69,7 @@ func (r awsRole) arn() string {
 func roleAtBucket(f client.BucketRoleFacts, o Options, l policy.Layout) awsRole {
 	return awsRole{
 		partition: cmp.Or(policy.PartitionOf(l.Region), "aws"), account: l.Account, name: BucketRoleName(f), description: purpose(f), policyName: "isthmus",
-		path: cmp.Or(pathOf(f.Role().ARN), o.RolePath), model: "isthmus-" + f.Cluster + "-control",
+		path: cmp.Or(pathOf(f.Role().ARN), o.RolePath), model: "isthmus-" + f.Cluster + "-control", reopens: f.Role().ARN == "",
 	}
 }
 

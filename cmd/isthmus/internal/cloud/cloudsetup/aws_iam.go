@@ -88,6 +88,11 @@ func (r awsRole) create(ctx context.Context, o Options) (arn, lacks string, err 
 			_, err = api.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &r.name, PolicyName: &p.name, PolicyDocument: &p.text})
 		}
 	}
+	if err == nil && r.reopens && r.existed { // last, so that it never opens with an earlier trust or policy
+		if _, err = api.DeleteRolePolicy(ctx, &iam.DeleteRolePolicyInput{RoleName: &r.name, PolicyName: aws.String(RevokedPolicy)}); isMissing(err) {
+			err = nil
+		}
+	}
 	if err != nil && !errors.Is(err, ErrInUse) && !errors.Is(err, errTrustFull) {
 		advice := "--print shows commands for somebody who may"
 		if isDenied(err) && strings.Contains(err.Error(), "CreateRole") {
@@ -143,6 +148,7 @@ func (r *awsRole) putRole(ctx context.Context, api *iamapi.Client) (string, erro
 	case err != nil:
 		return "", err
 	}
+	r.existed = true
 	arn := aws.ToString(have.Role.Arn)
 	ours := aws.ToString(have.Role.Description) == r.description // its name doesn't tell: people use the same ones
 	if !r.shared && !ours {
