@@ -46,6 +46,7 @@ type joining struct {
 	person, agents login.Config
 	report         joinReport
 	admitted       bool // this run has seen the bucket let the group in
+	ownerUnaware   bool // the fault is in a role that the owner's list of invitations doesn't show
 	notAgents      bool // the caller may not act as the agents, as when Terraform has yet to create their role
 }
 
@@ -234,8 +235,8 @@ func (j *joining) checkRefusal() error {
 		return nil
 	}
 	j.sayBucket()
-	if g := j.report.Grant; cloudsetup.LooksRevoked(j.report.Bucket) {
-		j.say("  If the group was revoked, the owner runs: %s\n", play.ForOwner(reach.RolesCommand(g.Group)))
+	if g := j.report.Grant; cloudsetup.LooksRevoked(j.report.Bucket) && !j.ownerUnaware {
+		j.say("  If the group was revoked, the owner runs: %s\n", reach.RolesCommand(g.Group))
 	}
 	return errors.New("the account has joined, but the check of the bucket failed")
 }

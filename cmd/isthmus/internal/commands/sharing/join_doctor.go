@@ -6,14 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/doctor"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/clouds/assume"
 	"github.com/isthmusdata/isthmus/iam/clouds/machine"
 	"github.com/isthmusdata/isthmus/iam/creds"
@@ -23,56 +27,143 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
-// checkBucket logs in as an agent would, runs doctor with the agents' identity, and reports the result to the control plane. It sets the
-// report's Stage and Bucket.
-func (j *joining) checkBucket(ctx context.Context, accepted client.Accepted) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, doctor.Timeout+3*j.settle)
-	defer cancel()
-	facts, r := accepted.Bucket, &j.report
+// checkBucket runs doctor for each of the group's roles, and reports the results to the control plane. It sets the report's Stage and
+// Bucket, from the role with the worst result.
+func (j *joining) checkBucket(ctx context.Context, accepted client.Accepted) error {
+	first, r, users := accepted.Bucket, &j.report, "agents"
+	if j.readsTables() {
+		users = "engines"
+	}
 	switch {
 	case r.Stage == client.StageNeedsRole:
-		r.Bucket = "not ready: its owner has yet to create a role for " + facts.Group
+		r.Bucket = "not ready: its owner has yet to create a role for " + first.Group
 		return nil
-	case facts.Role().ARN == "" && facts.Issued:
+	case first.Role().ARN == "" && first.Issued && !j.readsTables():
 		r.Bucket = "needs no role: agents get their tokens from the control plane"
 		return nil
-	case facts.Role().ARN == "":
-		r.Bucket = "has no role for " + facts.Group + ": agents use it with their own credentials"
+	case first.Role().ARN == "":
+		r.Bucket = "has no role for " + first.Group + ": " + users + " use it with their own credentials"
 		return nil
 	}
-	own := j.agents.AWSCredentials()
-	if j.offer.Invitation.Account.Cloud == client.CloudAWS {
-		err = errors.New("the group's bindings name no single role")
-		if own != nil {
-			err = j.await(ctx, func() error { _, err := own.Retrieve(ctx); return err })
-		}
-		if j.noCreate && errors.Is(err, identity.ErrRefused) {
-			j.step("role", err.Error())
-			j.notAgents, r.Bucket = true, fmt.Sprintf("not checked: the role %s doesn't exist yet, or only agents may use it.", cloudsetup.RoleName(j.agents.As))
-			return nil
-		}
+	own, mayAct := j.agentsCredentials(ctx)
+	if !mayAct {
+		return nil
+	}
+	others, err := j.otherRoles(ctx, accepted)
+	if err != nil {
+		return fmt.Errorf("find the group's other roles at the bucket: %w", err)
+	}
+	var ofFirst client.Stage
+	found := map[client.Stage][]string{}
+	for _, facts := range append([]client.BucketRoleFacts{first}, others...) {
+		stage, text, err := j.checkRole(ctx, facts, own)
 		if err != nil {
-			r.Bucket = fmt.Sprintf("not checked, because you can't act as the agents: %v", err)
-			return nil
+			return err
 		}
+		ofFirst, found[stage] = cmp.Or(ofFirst, stage), append(found[stage], text)
+	}
+	for _, stage := range []client.Stage{client.StageReady, client.StageUnchecked, client.StageNeedsRole, client.StageRefused} {
+		if len(found[stage]) > 0 {
+			r.Stage, r.Bucket = stage, strings.Join(found[stage], "; ")
+		}
+	}
+	j.admitted, j.ownerUnaware = r.Stage == client.StageReady, r.Stage != ofFirst
+	return nil
+}
+
+// agentsCredentials returns those of the agents' role, if they run at AWS. If the caller can't act as the agents, the report says so.
+func (j *joining) agentsCredentials(ctx context.Context) (own aws.CredentialsProvider, mayAct bool) {
+	if j.readsTables() {
+		return nil, true
+	}
+	if own = j.agents.AWSCredentials(); j.offer.Invitation.Account.Cloud != client.CloudAWS {
+		return own, true
+	}
+	ctx, cancel := context.WithTimeout(ctx, doctor.Timeout+j.settle)
+	defer cancel()
+	err := errors.New("the group's bindings name no single role")
+	if own != nil {
+		err = j.await(ctx, func() error { _, err := own.Retrieve(ctx); return err })
+	}
+	if j.noCreate && errors.Is(err, identity.ErrRefused) {
+		j.step("role", err.Error())
+		j.notAgents = true
+		j.report.Bucket = fmt.Sprintf("not checked: the role %s doesn't exist yet, or only agents may use it.", cloudsetup.RoleName(j.agents.As))
+	} else if err != nil {
+		j.report.Bucket = fmt.Sprintf("not checked, because you can't act as the agents: %v", err)
+	}
+	return own, err == nil
+}
+
+// otherRoles returns the facts of the roles that the terms need beside the invitation's own. One that its share doesn't name has no ARN.
+func (j *joining) otherRoles(ctx context.Context, accepted client.Accepted) (all []client.BucketRoleFacts, err error) {
+	first := accepted.Bucket
+	tables := map[string][]iam.TableScope{}
+	seen := map[[2]string]bool{{first.Share.Name, first.Access}: true}
+	var uses []client.AccessGrant
+	for _, g := range j.offer.Terms {
+		if g.Access == grants.Table {
+			tables[g.Share] = append(tables[g.Share], iam.TableScope{Topic: g.Topic, Prefix: g.Prefix, Until: g.Until})
+		}
+		isUsable := g.Access == grants.Table || (!j.readsTables() && slices.Contains(accepted.Roles, g.Access))
+		if use := [2]string{g.Share, g.Access}; isUsable && !seen[use] {
+			seen[use], uses = true, append(uses, g)
+		}
+	}
+	if len(uses) == 0 {
+		return nil, nil
+	}
+	known, err := j.readAsMember(ctx)
+	for _, g := range uses {
+		at := slices.IndexFunc(known.Shares, func(s client.Share) bool { return s.Name == g.Share && shares.AtCloud(s) })
+		if at < 0 {
+			continue
+		}
+		facts := client.BucketRoleFacts{Cluster: first.Cluster, Share: known.Shares[at], Group: first.Group, Access: g.Access}
+		facts.Share.Roles = slices.DeleteFunc(slices.Clone(facts.Share.Roles), func(r client.ShareRole) bool {
+			return r.Group != first.Group || r.Role != g.Access
+		})
+		if g.Access == grants.Table {
+			facts.Tables = tables[g.Share]
+		}
+		// In another bucket, the group may be meant to use its own credentials, or tokens from the control plane.
+		isMissing := len(facts.Share.Roles) == 0 && shares.SameBucket(facts.Share, first.Share)
+		if isMissing || facts.Role().ARN != "" {
+			all = append(all, facts)
+		}
+	}
+	return all, err
+}
+
+// checkRole runs doctor for one role, and reports the result as an agent would. For tables it acts as the identity that has joined.
+func (j *joining) checkRole(ctx context.Context, facts client.BucketRoleFacts, own aws.CredentialsProvider) (_ client.Stage, text string, _ error) {
+	if facts.Role().ARN == "" {
+		const missing = "not ready: its owner has yet to create a role for %s to %s %s"
+		return client.StageNeedsRole, fmt.Sprintf(missing, facts.Group, words.ShortVerb(facts.Access), facts.Share.Name), nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, doctor.Timeout+2*j.settle)
+	defer cancel()
+	who, logIn := j.agents.As, func() (*client.Client, error) { return j.dial(j.agents, []string{facts.Access}) }
+	if facts.Access == grants.Table {
+		own, who, logIn = nil, j.report.Identity, func() (*client.Client, error) { return j.dialAs(j.person, "", "", []string{}) }
 	}
 	checks, err := j.doctor(ctx, facts, own)
 	if err != nil {
-		return fmt.Errorf("check the bucket: %w", err)
+		return "", "", fmt.Errorf("check the bucket: %w", err)
 	}
-	if r.Stage, r.Bucket = judgeBucket(checks, facts, j.agents.As); r.Stage == client.StageUnchecked {
-		return nil
+	stage, text := judgeBucket(checks, facts, who)
+	if stage == client.StageUnchecked {
+		return stage, text, nil
 	}
-	j.admitted = r.Stage == client.StageReady
-	agent, err := j.dial(j.agents, []string{facts.Access})
+	c, err := logIn()
 	if err != nil {
-		return err
+		return "", "", err
 	}
-	err = agent.ReportProof(ctx, client.Proof{Group: facts.Group, Share: facts.Share.Name, Role: facts.Access, OK: r.Stage == client.StageReady, Detail: r.Bucket})
-	if err = errors.Join(err, agent.Close()); err != nil {
-		return fmt.Errorf("log in as an agent of %s, and report that the bucket %s: %w", facts.Group, r.Bucket, err)
+	err = c.ReportProof(ctx, client.Proof{Group: facts.Group, Share: facts.Share.Name, Role: facts.Access, OK: stage == client.StageReady, Detail: text})
+	if err = errors.Join(err, c.Close()); err != nil {
+		return "", "", fmt.Errorf("log in for group %s, and report that the bucket %s: %w", facts.Group, text, err)
 	}
-	return nil
+	return stage, text, nil
 }
 
 // doctor runs the checks of isthmus doctor. own has the agents' credentials if they are at AWS.

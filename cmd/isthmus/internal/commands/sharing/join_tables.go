@@ -2,11 +2,8 @@ package sharing
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/doctor"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -24,7 +21,7 @@ func (j *joining) finishTables(ctx context.Context, accepted client.Accepted) er
 	if err != nil {
 		return err
 	}
-	if err := j.checkTables(ctx, accepted.Bucket); err != nil {
+	if err := j.checkBucket(ctx, accepted); err != nil {
 		return err
 	}
 	if err := j.checkRefusal(); err != nil {
@@ -49,36 +46,4 @@ func (j *joining) sayTableRole(role client.ShareRole) {
 	if strings.HasPrefix(role.ARN, "arn:") && j.offer.Invitation.Account.Cloud == client.CloudAWS {
 		j.saySetting("external id", role.ExternalID)
 	}
-}
-
-// checkTables runs doctor with the identity that has joined, and reports the result as a member. It sets the report's Stage and Bucket.
-func (j *joining) checkTables(ctx context.Context, facts client.BucketRoleFacts) error {
-	ctx, cancel := context.WithTimeout(ctx, doctor.Timeout+3*j.settle)
-	defer cancel()
-	r := &j.report
-	switch {
-	case r.Stage == client.StageNeedsRole:
-		r.Bucket = "not ready: its owner has yet to create a role for " + facts.Group
-		return nil
-	case facts.Role().ARN == "":
-		r.Bucket = "has no role for " + facts.Group + ": engines use it with their own credentials"
-		return nil
-	}
-	checks, err := j.doctor(ctx, facts, nil)
-	if err != nil {
-		return fmt.Errorf("check the bucket: %w", err)
-	}
-	if r.Stage, r.Bucket = judgeBucket(checks, facts, r.Identity); r.Stage == client.StageUnchecked {
-		return nil
-	}
-	j.admitted = r.Stage == client.StageReady
-	member, err := j.dialAs(j.person, "", "", []string{})
-	if err != nil {
-		return err
-	}
-	err = member.ReportProof(ctx, client.Proof{Group: facts.Group, Share: facts.Share.Name, Role: facts.Access, OK: r.Stage == client.StageReady, Detail: r.Bucket})
-	if err = errors.Join(err, member.Close()); err != nil {
-		return fmt.Errorf("log in as a member of %s, and report that the bucket %s: %w", facts.Group, r.Bucket, err)
-	}
-	return nil
 }

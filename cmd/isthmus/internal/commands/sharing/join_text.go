@@ -126,7 +126,11 @@ func (j *joining) sayBucket() {
 		found = "is " + found
 	}
 	j.say("! The bucket %s\n", found)
-	if stage := j.report.Stage; stage == client.StageRefused || stage == client.StageNeedsRole {
+	switch stage := j.report.Stage; {
+	case stage != client.StageRefused && stage != client.StageNeedsRole:
+	case j.ownerUnaware:
+		j.say("  Ask the owner to run: %s\n  Then run the same command again.\n", reach.RolesCommand(j.report.Grant.Group))
+	default:
 		j.say("  The owner sees this too, with the command that helps. Then run the same command again.\n")
 	}
 }
