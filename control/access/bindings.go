@@ -59,8 +59,10 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 		return why
 	}
 	have, known := s.config.bindings.Get(b.GetName())
+	b.Host = s.hostOf(b)
+	joined := b.GetHost() != "" && !b.GetAdmin() // so that the server's next code replaces it
 	switch {
-	case s.config.open() && !b.GetAdmin():
+	case s.config.open() && !b.GetAdmin() && !joined:
 		return base.Refuse(kafka.PolicyViolation, "binding %q: the first binding must have admin, because only admins can change anything afterwards", b.GetName())
 	case known && have.pb.GetAdmin() && !b.GetAdmin() && s.config.index.admins == 1:
 		return base.Refuse(kafka.PolicyViolation, "binding %q is the last one with admin: give admin to another binding first", b.GetName())
@@ -77,7 +79,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 			return why
 		}
 	}
-	s.config.setBinding(&Binding{pb: b})
+	s.config.setBinding(&Binding{pb: b, joined: joined})
 	s.file.noteRoles(b)
 	lost := false
 	s.effects.EndSessionsBy("", always) // end the sessions without a binding, which only a cluster without bindings allows
@@ -91,6 +93,18 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 		s.config.beginRotation(have.pb.GetGroup(), key)
 	}
 	return base.Status{}
+}
+
+// hostOf returns the host of the server whose binding b replaces or restores, or "". No request can set a host, except by a join token.
+func (s *Reader) hostOf(b *controlpb.Binding) string {
+	have, _ := s.Binding(b.GetName())
+	revoked, _ := s.revocations.byGroup.Get(b.GetGroup())
+	for _, was := range append([]*controlpb.Binding{have}, revoked.GetBindings()...) {
+		if was.GetName() == b.GetName() && proto.Equal(was.GetMatch(), b.GetMatch()) {
+			return was.GetHost()
+		}
+	}
+	return ""
 }
 
 // setBinding and deleteBinding keep accessIndex and the count of operators' bindings up to date. If a binding is replaced by one for the

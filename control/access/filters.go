@@ -13,6 +13,9 @@ import (
 
 // A filter is a group's only way to its source. The state refuses a change that would open another way, whoever asks for it.
 
+// BypassesFilter is the code of that refusal. No other refusal of a grant has it.
+const BypassesFilter = kafka.TopicAuthorizationFailed
+
 // Relative is a topic that has records of a source: the source itself, or one of its mirrors.
 type Relative struct {
 	Topic, Share string
@@ -180,13 +183,13 @@ func checkBypass(group, share string, f Family, before, after bypass) base.Statu
 		switch t := f.member(w.topic); {
 		case t.Share != share:
 		case t.Copier == "" && !t.Filtered && len(before.filters) > 0:
-			return base.Refuse(kafka.PolicyViolation, "%s has a filter on %s, and this would let it read the whole topic. To remove the filter: "+
+			return base.Refuse(BypassesFilter, "%s has a filter on %s, and this would let it read the whole topic. To remove the filter: "+
 				"isthmus invite create %[1]s --topic %[2]s --widen-filters", group, t.Topic)
 		case t.Filtered:
-			return base.Refuse(kafka.PolicyViolation, "%s would get the mirror %s beside another filter on the same source. "+
+			return base.Refuse(BypassesFilter, "%s would get the mirror %s beside another filter on the same source. "+
 				"If it is to have both, give it a grant that names that mirror", group, t.Topic)
 		case len(before.filters) > 0:
-			return base.Refuse(kafka.PolicyViolation, "%s has a filter on the source of %s, and this would let it read those records unfiltered: "+
+			return base.Refuse(BypassesFilter, "%s has a filter on the source of %s, and this would let it read those records unfiltered: "+
 				"isthmus access --group %[1]s shows the filter", group, t.Topic)
 		}
 		return hasWiderAccess(group, share, after)
@@ -203,7 +206,7 @@ func hasWiderAccess(group, share string, b bypass) base.Status {
 	if i := slices.IndexFunc(b.filters, func(t Relative) bool { return t.Share == share }); i >= 0 {
 		filter = "the filter of " + b.filters[i].Topic
 	}
-	return base.Refuse(kafka.PolicyViolation, "%s could bypass %s, because it has other access to the same records, which isthmus access --group %[1]s shows. "+
+	return base.Refuse(BypassesFilter, "%s could bypass %s, because it has other access to the same records, which isthmus access --group %[1]s shows. "+
 		"End that first, or let isthmus invite create %[1]s replace it by the filter", group, filter)
 }
 

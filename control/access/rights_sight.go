@@ -83,6 +83,7 @@ func (ac *accessConfig) bindingFor(r Rights, b *Binding) *controlpb.Binding {
 		return pb
 	case slices.ContainsFunc(r.Own, func(share string) bool { return b.Covers(share) && ac.hasGrantIn(group, share) }):
 		seen.Group, seen.Roles, seen.Shares = group, pb.GetRoles(), base.Those(pb.GetShares(), r.SeesShare)
+		seen.Host = pb.GetHost()
 		return seen
 	}
 	return nil

@@ -15,7 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
@@ -52,16 +51,6 @@ func (w *intentWorld) startServers() {
 	}
 	own := s.join("shop", code)
 
-	// A code has no role for copying.
-	const roles = " --roles produce,fetch,jobs,mirror"
-	for _, b := range decode[[]client.Binding](w.t, s.runs("binding list -o json")) {
-		if b.Group == "shop" {
-			s.runs("binding alter " + b.Name + roles)
-		}
-	}
-	s.agents["shop"].stops()
-	s.startAgent("shop", code+roles)
-
 	w.servers, w.share = s, "outside"
 	w.reader = newMarkReader(startProber(w.t, "", map[string]playedAccount{"shop": own}))
 	w.shop = &desk{w.t, s.dir, slices.Concat(s.env, []string{
@@ -69,14 +58,16 @@ func (w *intentWorld) startServers() {
 	})}
 }
 
-func (s *serversSite) startAgent(group, code string) {
-	s.agents[group] = s.serve(fmt.Sprintf("%s agent --state %s --join %s", programPath(), group, code), "agent serves")
-}
-
 // join starts a group's agent, and returns how its clients log in.
 func (s *serversSite) join(group, code string) playedAccount {
-	s.startAgent(group, code)
-	s.runs(fmt.Sprintf("user create %s --group %[1]s --out %[1]s.password", group))
+	if running := s.agents[group]; running != nil {
+		running.Kill()
+	} else if strings.Contains(s.runs("user list -o json"), `"name":"`+group+`"`) { // from an export
+		s.runs(fmt.Sprintf("user password %s --group %[1]s --out %[1]s.password", group))
+	} else {
+		s.runs(fmt.Sprintf("user create %s --group %[1]s --out %[1]s.password", group))
+	}
+	s.agents[group] = s.serve(fmt.Sprintf("%s agent --state %s --join %s", programPath(), group, code), "agent serves")
 	read := func(name string) []byte {
 		content, err := os.ReadFile(filepath.Join(s.dir, name))
 		if err != nil {

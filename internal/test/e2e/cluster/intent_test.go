@@ -217,6 +217,9 @@ func (w *intentWorld) judge(x wish, ask func(wish) (granted bool)) (granted bool
 	if granted && x.verb == revoke {
 		w.invitation = ""
 	}
+	if granted && x.verb == undo && w.servers != nil { // its certificate stays invalid, so it needs a new code
+		w.agentHas = nil
+	}
 	return granted
 }
 

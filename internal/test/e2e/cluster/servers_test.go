@@ -183,7 +183,7 @@ func TestAPartnerJoinsWithAServer(t *testing.T) {
 	s.runs("topic create orders salaries --share outside")
 	s.runs("invite create acme --server localhost --share outside --access write --prefix acme --create-topics")
 	code := s.code(invite + " --topic orders")
-	s.serve("isthmus agent --join "+code+" --state acme", "agent serves")
+	agent := s.serve("isthmus agent --join "+code+" --state acme", "agent serves")
 	s.runs("user create reader --group acme --out reader.password")
 	reader := " --brokers " + at + " --sasl-user reader --sasl-password-file reader.password"
 	eventually.Succeeds(t, "prod writes to the new share", func() error {
@@ -204,6 +204,28 @@ func TestAPartnerJoinsWithAServer(t *testing.T) {
 
 	s.runs("revoke acme --yes")
 	s.types("", invite+" --topic orders", 1, "revoke acme --undo")
-	s.runs("revoke acme --undo --yes")
+	s.runs("revoke acme --undo --yes", "need new codes", "isthmus invite create acme --server localhost")
+	s.types("", "invite create acme --topic hello --yes", 1, "meta/")
+	servers := func() (names []string) {
+		for _, b := range decode[[]client.Binding](t, s.runs("binding list -o json")) {
+			if b.Group == "acme" && b.Host == "localhost" {
+				names = append(names, b.Name)
+			}
+		}
+		return names
+	}
+	restored := servers()
+	if len(restored) != 1 {
+		t.Fatalf("the undo has restored the servers %q", restored)
+	}
+
+	// The new code replaces that binding, also after it was altered.
+	s.runs("binding alter " + restored[0] + " --max-agents 2")
+	agent.Kill()
+	s.serve("isthmus agent --join "+s.code(invite)+" --state acme", "agent serves")
+	if now := servers(); len(now) != 1 || now[0] == restored[0] {
+		t.Errorf("a new code leads from the bindings %q to %q", restored, now)
+	}
+	s.runs("consume orders --from beginning --until end"+reader, "paid")
 	s.serve("isthmus agent --join "+s.code(invite+" --topic orders")+" --state again --kafka 127.0.0.1:0", "agent serves")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -40,6 +41,15 @@ func ParseServer(text string) (string, error) {
 	}
 	host = strings.TrimSuffix(host, ".")
 	return net.JoinHostPort(host, port), certs.CheckHost(host)
+}
+
+// ServersCommand returns the command that prints codes for a group's servers.
+func ServersCommand(group string, hosts ...string) string {
+	command := "isthmus invite create " + group
+	for _, host := range hosts {
+		command += " --server " + shell.Quote(host)
+	}
+	return command
 }
 
 // AdmitServer stores a join token for one server, and returns the route with its secret. t has all but the hash and the host.

@@ -42,7 +42,7 @@ func newRevoke() *cobra.Command {
 Its records, users and committed offsets stay. It asks once, on a terminal. You can run it again if a part has failed.
 
 --undo restores the grants, bindings and members, and opens the roles that those grants need. Logins for tables must be created again.
-A guest's old passwords work again. Until then, or until a new invitation, the group can get no grant or binding.
+A guest's old passwords work again, and plain servers need new codes. Until then, or until a new invitation, the group can get no grant or binding.
 
 With --topic or --share, the group keeps its other topics. revoke deletes only those grants, permanently deletes the group's own mirrors
 of them, and closes the roles that no grant needs. isthmus invite create adds a topic again.
@@ -169,7 +169,7 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 	}
 	err = errors.Join(err, r.LeftByHand())
 	if r.Applied = err == nil; !r.Applied {
-		return fmt.Errorf("%w\ngroup %s is not wholly revoked: %s tries the rest again", err, group, command)
+		return fmt.Errorf("%w\ngroup %s is not wholly revoked: %s tries the rest again", err, group, play.ForOwner(command))
 	}
 	if access == controlpb.RoleMirror {
 		o.Note("the role mirror uses the group's grants and bucket roles to read and write, which stay as they are")

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/reconcile"
@@ -17,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -42,20 +42,35 @@ func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.
 	if err != nil {
 		return fmt.Errorf("%w\ngroup %s is not wholly restored: isthmus revoke %[2]s --undo tries the rest again", err, group)
 	}
+	next := "Its agents log in again by themselves."
+	if hosts := hostsOf(taken); len(hosts) > 0 {
+		// A revocation may be the answer to a stolen server, and the undo is the only way to a new code.
+		next = "Its servers need new codes, because their certificates stay invalid: " + invite.ServersCommand(group, hosts...)
+	}
 	if o.Verbose {
-		return o.Print(r, "", summaryOf("restored group "+group+", which now has", r, "open roles"))
+		return o.Print(r, "", summaryOf("restored group "+group+", which now has", r, "open roles", next))
 	}
 	except := ""
 	if len(away) > 0 {
 		except = ", except " + words.List(away)
 	}
-	return o.Print(r, "", [][]any{{"✓ " + group + " has its access back" + except + ". Its agents log in again by themselves."}})
+	return o.Print(r, "", [][]any{{"✓ " + group + " has its access back" + except + ". " + next}})
+}
+
+// hostsOf returns the sorted hosts of a revoked group's servers.
+func hostsOf(taken client.Revocation) (hosts []string) {
+	for _, b := range taken.Bindings {
+		if b.Host != "" {
+			hosts = append(hosts, b.Host)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(hosts)))
 }
 
 // giveBackTerraforms ends a revocation of which the cluster remembers only that it limits what Terraform gives.
 func (c *revokeCommand) giveBackTerraforms(ctx context.Context, o *cli.Operator, group string) error {
-	for _, access := range c.accesses {
-		err := o.Client.RestoreGroup(ctx, group, access)
+	for _, kind := range c.accesses {
+		err := o.Client.RestoreGroup(ctx, group, kind)
 		if err != nil && revocation.UnlessNotFound(err) == nil {
 			return fmt.Errorf("the cluster knows nothing that a revocation has taken from group %s: create the grants and bindings again", group)
 		} else if err != nil {
@@ -93,10 +108,11 @@ func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.Wal
 	faults := []error{revocation.UnlessNotFound(o.Client.RestoreGroupButRoles(ctx, taken.Group))}
 	var restored []client.AccessGrant
 	for _, g := range append(filtered, others...) {
-		switch err := o.Client.PutGrant(ctx, g); {
+		err := o.Client.PutGrant(ctx, g)
+		switch why, refused := errors.AsType[*client.Refused](err); {
 		case err == nil:
 			restored = append(restored, g)
-		case errors.As(err, new(*client.Refused)) && len(filtered) > 0 && strings.Contains(err.Error(), "filter"):
+		case refused && why.Code == access.BypassesFilter:
 			away = append(away, "grant "+g.Name)
 			o.Note("grant %s stays away: %v", g.Name, err)
 		default:

@@ -17,8 +17,11 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/certs"
 )
 
@@ -90,7 +93,7 @@ func (f *serverFlags) admit(ctx context.Context, d dialogue.Dialogue, w planner.
 	if err := bindOperator(ctx, o, before); err != nil {
 		return err
 	}
-	token := tokenFor(p.Facts().AccessConfig, w.Group)
+	token := tokenFor(p.Facts(), w.Group)
 	var all []admitted
 	for _, address := range f.addresses {
 		line, err := invite.AdmitServer(ctx, o.Client, route, address, token)
@@ -125,12 +128,15 @@ func bindOperator(ctx context.Context, o *cli.Operator, w client.AccessConfig) e
 }
 
 // tokenFor returns the terms of a group's next agent. Its consumer groups are named like those of the group's other agents.
-func tokenFor(w client.AccessConfig, group string) client.JoinToken {
+func tokenFor(w reach.Facts, group string) client.JoinToken {
 	t := client.JoinToken{Group: group, Roles: planner.ServerRoles(w.Grants, group), Until: time.Now().Add(codeLife).UTC().Truncate(time.Second)}
 	for _, b := range w.Bindings {
 		if b.Group == group {
 			t.IDPrefixes = bindings.SortedNames(slices.Concat(t.IDPrefixes, b.IDPrefixes))
 		}
+	}
+	if copiesMirrors(w, group, t.Roles) {
+		t.Roles = bindings.SortedNames(append(t.Roles, controlpb.RoleMirror))
 	}
 	switch {
 	case len(t.IDPrefixes) > 0:
@@ -140,6 +146,22 @@ func tokenFor(w client.AccessConfig, group string) client.JoinToken {
 		t.IDPrefixes = []string{group + "-"}
 	}
 	return t
+}
+
+// copiesMirrors reports whether a group's next agent gets the role mirror, beside the roles of its grants. A group of the owner that reads
+// and writes gets it unasked, because every filter for a partner needs such agents.
+func copiesMirrors(w reach.Facts, group string, roles []string) bool {
+	forbids := func(g client.AgentGroup) bool {
+		return g.Name == group && len(g.Roles) > 0 && !slices.Contains(g.Roles, controlpb.RoleMirror)
+	}
+	hasRole := func(b client.Binding) bool { return b.Group == group && slices.Contains(b.Roles, controlpb.RoleMirror) }
+	switch {
+	case slices.ContainsFunc(w.Groups, forbids):
+		return false
+	case slices.ContainsFunc(w.Bindings, hasRole), slices.ContainsFunc(w.Mirrors, func(m mirrortext.Mirror) bool { return m.Group == group }):
+		return true
+	}
+	return planner.IsOwn(w.Grants, group) && slices.Contains(roles, controlpb.RoleFetch) && slices.Contains(roles, controlpb.RoleProduce)
 }
 
 func printCodes(o *cli.Operator, to io.Writer, route invite.Code, all []admitted) error {
