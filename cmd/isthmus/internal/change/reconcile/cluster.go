@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -63,6 +64,13 @@ func read(ctx context.Context, c *client.Client, parts ...func(*Cluster, context
 	}
 	for _, o := range objectsOf(&x.file) {
 		x.objects[o.id()] = o
+	}
+	for _, s := range x.Shares {
+		for _, r := range s.Roles {
+			if known, is := x.objects[roleID(s.Name, r.Group, r.Role)].(*role); is {
+				known.tables = r.Tables
+			}
+		}
 	}
 	return x, nil
 }
@@ -273,7 +281,7 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 		_, joined := slices.BinarySearch(x.Files.GetJoinedBindings(), b.Name)
 		x.leaveOut(!joined && b.Grant.Group != "" && len(b.Grant.IDPrefixes) == 0, "the empty id_prefixes of binding", b.Name, "a file can't say so: apply sets GROUP-")
 		if host := hosts[b.Name]; host != "" {
-			return !x.leaveOut(true, "binding", b.Name, "its server joins with a code: "+serverCommand(b.Grant.Group, host))
+			return !x.leaveOut(true, "binding", b.Name, "its server joins with a code: "+invite.ServersCommand(b.Grant.Group, host))
 		}
 		return !x.leaveOut(joined, "binding", b.Name, "a join token has made it")
 	})

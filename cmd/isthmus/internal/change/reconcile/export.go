@@ -19,7 +19,7 @@ func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
 	usual := clusterfile.ShareOf(home, clusterfile.Listing{})
 	for i := range f.Shares {
 		s := &f.Shares[i]
-		s.Roles = those(s.Roles, func(r clusterfile.Role) bool { return !x.isDerived(&role{r, s.Name}) })
+		s.Roles = those(s.Roles, func(r clusterfile.Role) bool { return !x.isDerived(&role{Role: r, share: s.Name}) })
 		if s.Bucket == home.Bucket {
 			s.LeaveOutStorage(usual)
 		}

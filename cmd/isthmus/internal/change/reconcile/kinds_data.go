@@ -55,7 +55,8 @@ func (x *share) remove(s *script) {
 // role is a bucket role.
 type role struct {
 	clusterfile.Role
-	share string
+	share  string
+	tables string // the hash that the cluster has noted, which no file has
 }
 
 func roleID(share, group, access string) id {
@@ -84,7 +85,7 @@ func (x *role) check(p *Plan, _ *Change) error {
 }
 
 func (x *role) proto() *controlpb.ShareRole {
-	return &controlpb.ShareRole{Group: x.Group, Role: x.Role.Role, RoleArn: x.ARN, ExternalId: x.ExternalID}
+	return &controlpb.ShareRole{Group: x.Group, Role: x.Role.Role, RoleArn: x.ARN, ExternalId: x.ExternalID, Tables: x.tables}
 }
 
 func (x *role) put(s *script) {

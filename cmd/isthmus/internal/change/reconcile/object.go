@@ -143,7 +143,7 @@ func objectsOf(f *clusterfile.File) (all []object) {
 	}
 	for _, x := range f.Shares {
 		for _, r := range x.Roles {
-			all = append(all, &role{r, x.Name})
+			all = append(all, &role{Role: r, share: x.Name})
 		}
 		describe(x.Place, id{shareKind, x.Name}, &x.Listing)
 		x.Roles = nil

@@ -12,10 +12,10 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // applyPartners changes the partners' terms. One that fails doesn't stop the others, whose access may have to end.
@@ -133,15 +133,11 @@ func (p *Plan) missingServers() (commands []string) {
 	for _, group := range slices.Sorted(maps.Keys(p.partners.servers)) {
 		for _, host := range p.partners.servers[group] {
 			if !joined[[2]string{group, strings.ToLower(host)}] && p.revoked[group] == "" && p.cluster.Rights.SeesAll() {
-				commands = append(commands, serverCommand(group, host))
+				commands = append(commands, invite.ServersCommand(group, host))
 			}
 		}
 	}
 	return commands
-}
-
-func serverCommand(group, host string) string {
-	return "isthmus invite create " + group + " --server " + shell.Quote(host)
 }
 
 // deadLines returns the invitations of the files' unchanged partners who can no longer join. A pipeline doesn't renew them unasked.

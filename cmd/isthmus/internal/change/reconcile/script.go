@@ -28,6 +28,7 @@ type script struct {
 	current object                            // whose steps are being added
 	joint   map[id]*step                      // the step of a share with its roles, or of all rules of a group
 	roles   map[string][]*controlpb.ShareRole // of base, by share
+	granted map[[2]string]bool                // of target, by group and share; nil: not needed yet
 }
 
 type step struct {
@@ -51,6 +52,16 @@ func newScript(base, target world, changes []*Change) *script {
 		}
 	}
 	return s
+}
+
+func (s *script) hasGrantIn(group, share string) bool {
+	if s.granted == nil {
+		s.granted = map[[2]string]bool{}
+		for _, g := range allOf[*grant](s.target) {
+			s.granted[[2]string{g.Group, g.Share}] = true
+		}
+	}
+	return s.granted[[2]string{group, share}]
 }
 
 func (s *script) add(command *controlpb.Command, send call) *step {
