@@ -52,6 +52,12 @@ func (o *Operator) ConfirmOnTerminal(yes bool, what string) error {
 	return Confirm(o.Life, o.In(), o.Err, what+ClusterOf(o.Flags()))
 }
 
+// AcceptYes lets scripts for version 0.6 give --yes to a command that no longer asks.
+func AcceptYes(cmd *cobra.Command) {
+	AddYesFlag(cmd)
+	cmd.Flags().Lookup("yes").Hidden = true
+}
+
 // AddYesFlag adds --yes to a command that asks only when something looks wrong.
 func AddYesFlag(cmd *cobra.Command) *bool {
 	return cmd.Flags().BoolP("yes", "y", false, "go on after a warning without asking, as when there is no terminal")

@@ -144,6 +144,9 @@ func (w *intentWorld) changeWithoutCloud(x wish) bool {
 	if p.ExitCode() != 1 || printed == nil {
 		w.t.Fatal("want exit code 1, and a command for the roles")
 	}
+	if !strings.Contains(p.stderr.String(), "ISTHMUS_PLAY=shop isthmus share role") {
+		w.t.Error("the command for the roles is not for the bucket's account")
+	}
 	return w.run(strings.Fields(printed[1])...)
 }
 

@@ -132,6 +132,29 @@ func TestRevokeAndItsUndo(t *testing.T) {
 	shop.types("", "why orders --group acmee", 1, "Did you mean acme?")
 }
 
+func TestARoleThatWasClosedAndRemovedOpensAgain(t *testing.T) {
+	t.Parallel()
+	shop, acme := withFilteredPartner(t)
+	shop.runs("grant delete acme-fetch-for-acme")
+	shop.runs("share alter for-acme --remove-role acme/fetch --yes")
+	shop.runs("grant create --group acme --access read --topic orders-for-acme")
+	acme.gets("consume orders-for-acme", `{"id":1}`)
+}
+
+func TestJoinChecksEveryRole(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,acme")
+	shop, acme := d.playing("shop"), d.playing("acme")
+	shop.types(`{"id":1}`+"\n", "produce orders --create", 0)
+	join := "join --yes --settle 0s " + invitationText.FindString(shop.runs("invite create acme --account acme --topic orders --topic scores:write --yes"))
+	acme.runs(join+" --verbose", "can read default", "can write to default")
+	shop.runs("share alter default --role acme/produce=arn:aws:iam::111111111111:role/none")
+	acme.types("", join, 1, "role none doesn't exist")
+	shop.runs("share alter default --remove-role acme/produce")
+	acme.runs(join, "has yet to create a role for acme to write to default", "share role --group acme", "!lets you in")
+}
+
 func TestRevokePromisesNothingThatItCannotDo(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)

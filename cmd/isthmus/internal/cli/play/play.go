@@ -132,12 +132,15 @@ func (a advising) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// ForOwner turns a result of Pasted into a command for the account that owns the cluster.
-func ForOwner(pasted string) string {
+// ForOwner returns a command for the account that owns the cluster and the bucket, whichever account it has named so far.
+func ForOwner(command string) string {
 	if current == nil {
-		return pasted
+		return command
 	}
-	return As(current.All[0].Name, strings.TrimPrefix(pasted, Variable+"="+current.Name+" "))
+	if strings.HasPrefix(command, Variable+"=") {
+		_, command, _ = strings.Cut(command, " ")
+	}
+	return As(current.All[0].Name, command)
 }
 
 // List returns the names and ids of accounts.

@@ -44,7 +44,7 @@ func (a Adviser) ByAdmin(s Step) Step { return handOver(s, a.Rights.Admin, "an a
 
 func handOver(s Step, may bool, to string) Step {
 	if !may {
-		s.By, s.Command = to, play.ForOwner(play.Pasted(s.Command))
+		s.By, s.Command = to, play.ForOwner(s.Command)
 	}
 	return s
 }

@@ -359,5 +359,5 @@ func (w Way) Advice() string {
 
 // RolesCommand returns the command that creates and opens the roles that a group's grants need, and closes its others.
 func RolesCommand(group string) string {
-	return play.Pasted("isthmus share role --group " + shell.Quote(group))
+	return play.ForOwner("isthmus share role --group " + shell.Quote(group))
 }

@@ -41,7 +41,7 @@ var grantObject = object[client.AccessGrant]{
 
 func newGrant() *cobra.Command {
 	restore := grantObject.restoreCommand("analytics-fetch-orders", restoreGrant)
-	cli.AddYesFlag(restore)
+	cli.AcceptYes(restore)
 	return cli.Parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access read --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), newGrantList(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),

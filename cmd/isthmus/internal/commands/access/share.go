@@ -132,7 +132,7 @@ Agents learn of the change with their next heartbeat.
 			"  isthmus share alter orders --owner 'Team Checkout' --contact orders@acme.example --description 'Orders of the web shop' --listed",
 	}
 	f.add(cmd.Flags())
-	cli.AddYesFlag(cmd)
+	cli.AcceptYes(cmd)
 	cmd.Flags().StringArrayVar(&f.noRoles, "remove-role", nil, "role to remove, GROUP/ROLE; can be repeated")
 	listing := shares.AddListingFlags(cmd.Flags(), "share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {

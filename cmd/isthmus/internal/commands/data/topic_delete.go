@@ -127,7 +127,7 @@ the name, it restores the one that was deleted last. isthmus control --undelete-
 	}
 	cmd.Flags().StringVar(&as, "as", "", "new name of the topic, if another topic has its name")
 	cmd.Flags().StringVar(&id, "id", "", "id of the topic, if several deleted topics have the name")
-	cli.AddYesFlag(cmd)
+	cli.AcceptYes(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		what, name := "undelete topic "+args[0], args[0]
 		named, err := deletedTopics(ctx, o, name, id)
