@@ -76,7 +76,9 @@ func (w *watch) matchRoles() error {
 		}
 		if _, err := w.readAccess(); err != nil {
 			w.quiet = true
-			return fmt.Errorf("the bindings have changed, but the roles at the bucket are not set, because you can no longer log in: %w\n%s", err, advice(groups))
+			// Not wrapped, because a login that has timed out would pass for a control plane that doesn't answer.
+			return errors.New("the bindings have changed, but the roles at the bucket are not set, because you can no longer log in: " +
+				err.Error() + "\n" + advice(groups))
 		}
 		w.foreseen = nil
 	}

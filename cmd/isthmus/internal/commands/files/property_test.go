@@ -40,13 +40,13 @@ func randomFile(r *rand.Rand, authority []byte, round int) string {
 	documents = append(documents, fmt.Sprintf("groups: [{name: makers}]\nsubjects: [{group: makers, name: common, %s}, {group: makers, compatibility: %s}]\n", history(1), one("default", "backward", "full")))
 	var topics []string
 	for _, s := range []string{"a", "b"} {
-		roles := []string{"{group: outside, role: " + one("read", "jobs") + ", role_arn: 'arn:aws:iam::111111111111:role/" + one("x", "y") + "'}"}[:r.IntN(2)]
-		for _, g := range []string{"prod", "lab"} { // a grant without its role would need credentials for AWS
-			for _, access := range []string{"read", "write", "table"} {
-				roles = append(roles, fmt.Sprintf("{group: %s, role: %s, role_arn: 'arn:aws:iam::111111111111:role/%s-%[1]s-%[2]s'}", g, access, s))
-			}
+		// Nothing here may need a new role, and so credentials for AWS: a is in the groups' own account, and has no workers and no grant for tables.
+		bucket, other := "s3://bucket-a?endpoint=http://127.0.0.1:1", "write"
+		if s == "b" {
+			bucket, other = "mem://bucket-b", "jobs"
 		}
-		if !add("shares", "name: %s, bucket: 's3://bucket-%[1]s?endpoint=http://127.0.0.1:1'%s", s, maybe("region: eu-west-1")+maybe("owner: "+text())+", roles: ["+strings.Join(roles, ", ")+"]") {
+		role := "roles: [{group: outside, role: " + one("read", other) + ", role_arn: 'arn:aws:iam::012345678901:role/" + one("x", "y") + "'}]"
+		if !add("shares", "name: %s, bucket: '%s'%s", s, bucket, maybe("region: eu-west-1")+maybe("owner: "+text())+maybe(role)) {
 			continue
 		}
 		for i, name := range []string{s + "-1", s + ".2"} {
@@ -65,7 +65,11 @@ func randomFile(r *rand.Rand, authority []byte, round int) string {
 			continue
 		}
 		for _, name := range topics {
-			add("grants", "name: %s-%s, group: %[1]s, topic: %[2]s, access: %s", g, name, one("read", "write", "table", "offsets, consumer_group: 'x*'")+", until: "+one("never", "2099-01-01"))
+			table := "table"
+			if strings.HasPrefix(name, "a") {
+				table = "read"
+			}
+			add("grants", "name: %s-%s, group: %[1]s, topic: %[2]s, access: %s", g, name, one("read", "write", table, "offsets, consumer_group: 'x*'")+", until: "+one("never", "2099-01-01"))
 		}
 		add("bindings", "name: %s, match: {arn: 'arn:aws:iam::012345678901:role/%[1]s%s'}, grant: {group: %[1]s, roles: %[3]s}", g, one("", "*"), one("fetch", "[produce, fetch]"))
 		add("bindings", "name: %s-people, match: {issuer: 'https://127.0.0.1:1', claim: groups=%[1]s}, grant: {member: %[1]s}", g)
