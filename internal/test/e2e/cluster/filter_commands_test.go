@@ -87,9 +87,8 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 		"mirror create --from users --share x --keep id":   "add @key",
 		"mirror create --from users --share x --where a=1": "hash @key",
 
-		"grant create --group g --access read --topic orders --where=":   "--where is empty",
-		"grant create --group g --access read --keep id":                 "--topic",
-		"grant create --group g --access table --topic orders --keep id": "isthmus table create",
+		"grant create --group g --access read --topic orders --where=": "--where is empty",
+		"grant create --group g --access read --keep id":               "--topic",
 	} {
 		d.types("", line, 2, want)
 	}

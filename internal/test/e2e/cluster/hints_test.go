@@ -255,15 +255,13 @@ func TestHintsForANewPartner(t *testing.T) {
 	ads.says("consume orders", "order 1")
 	shop.hasTerms("ads", "orders", direct)
 
-	// A line expires with its grant at the latest. The new one keeps the end.
-	shop.says("invite create lab --account lab --topic orders --until 5s --yes", "isthmusinvite")
+	// A code works only while its group has a valid grant, and again after a renewal.
+	labsCode := shop.runs("invite create lab --account lab --topic orders --until 20d --yes")
+	shop.says("grant alter lab-fetch-default --until 3s", "altered grant")
 	shop.says("grant describe lab-fetch-default", "expired")
+	d.playing("lab").types("", "join --yes "+invitationText.FindString(labsCode), 1)
 	shop.runs("grant alter lab-fetch-default --until 20d")
-	again := shop.hint("why orders --group lab", "its invitation expired")
-	if shop.hint("invite list") != again || shop.hint("status", "invitation expired") != again {
-		t.Fatalf("the hints differ from %s", again)
-	}
-	shop.joinsWith(again)
+	d.playing("lab").joins(labsCode)
 	d.playing("lab").says("consume orders", "order 1")
 	shop.hasTerms("lab", "orders", "fetch all 20d")
 }

@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -53,7 +52,7 @@ func TestAFilteredInvitationIsShortAndAsksOnce(t *testing.T) {
 	}
 	p := shop.begin(nil, "y\n", strings.Fields(invite+"total")...)
 	code := p.wait()
-	said := regexp.MustCompile(`(?m)^waiting for the control plane.*\n`).ReplaceAllString(p.stderr.String(), "") // on a slow machine
+	said := waitingNotice.ReplaceAllString(p.stderr.String(), "")
 	for _, want := range []string{"tenant=acme (1 of the newest 2)", "hidden    email, tenant, keys, headers", `{"id":1,"total":30}`, "3 IAM roles in 222222222222"} {
 		if code != 0 || !strings.Contains(said, want) {
 			t.Errorf("exit code %d, want %q in\n%s", code, want, said)
@@ -267,6 +266,7 @@ func TestAMissingMirrorDoesNotOpenItsSource(t *testing.T) {
 	}
 	acme.joins(shop.runs("apply" + with(", {name: orders, keep: [id]}")))
 	shop.runs("share create eu")
+	shop.runs("grant delete shop-produce@eu")                                               // so no group could copy there
 	shop.runs("grant create early --group acme --share eu --topic orders-eu --access read") // for a plain topic that comes later
 	shop.runs("mirror delete orders-for-acme")
 
