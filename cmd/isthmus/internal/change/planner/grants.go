@@ -54,6 +54,8 @@ func (p *Plan) planGrants(context.Context) error {
 			w.changes = true
 			p.assume(p.Facts().WithGrants(g))
 			p.add(giving, p.checked(setup.Step{Text: "let " + g.Group + " " + reach.Allows(g), Run: func() error { return p.wish.Give(g) }}))
+			p.Result.Grants = append(p.Result.Grants, g)
+			continue // Give decides about the grants that the partner has already, so a further step would find them changed
 		case len(w.replaces) > 0:
 			if w.Name == "" && len(have) > 0 {
 				w.Name = have[0].Name
