@@ -317,9 +317,7 @@ func (v *visit) run(f *form) *page {
 	if f.Result = f.resultOf(out); err != nil {
 		f.Result.Left = f.leftBy(err)
 	}
-	if v.cluster = v.clusterAfterChange(); f.group != "" {
-		v.addOutcome(f)
-	}
+	v.readAfterChange(f)
 	return f.page(statusOf(err))
 }
 
@@ -336,9 +334,16 @@ func statusOf(err error) int {
 	return http.StatusUnprocessableEntity
 }
 
-// clusterAfterChange returns a new reading, for the number of waiting requests. If that fails, it returns the old one: the person must see
-// the command's output, which may hold the only copy of an invitation or a password.
-func (v *visit) clusterAfterChange() *cluster {
+// readAfterChange reads the cluster again, for the number of waiting requests and for what a partner gets now. If that fails, the old
+// reading stays: the person must see the command's output, which may hold the only copy of an invitation or a password.
+func (v *visit) readAfterChange(f *form) {
+	ctx, cancel := context.WithTimeout(v.r.Context(), timeout) // the command may have used up the page's time
+	defer cancel()
 	again := *v
-	return cmp.Or(again.readCluster(), v.cluster)
+	again.ctx = ctx
+	again.cluster = again.readCluster()
+	v.cluster = cmp.Or(again.cluster, v.cluster)
+	if f.group != "" {
+		again.addOutcome(f)
+	}
 }

@@ -106,11 +106,10 @@ func (f *form) leftBy(err error) (all []planLine) {
 // addOutcome adds what the partner gets after a command. A failed reading leaves that out, because the person must see the command's output.
 func (v *visit) addOutcome(f *form) {
 	f.Partner, f.Result.Lines = nil, linesOf(f.Result.Notes)
-	again := *v
-	if again.cluster = again.readCluster(); again.err != nil {
+	if v.err != nil {
 		return
 	}
-	if r, _ := again.termsOf(f.group); again.err == nil {
+	if r, _ := v.termsOf(f.group); v.err == nil {
 		f.Partner = new(r.showing(partRows))
 	}
 }
