@@ -132,6 +132,5 @@ func (w *sharingAccount) checksInvitedTopics() {
 		d.runs(line, "salaries    its table", "tables/orders/checkouts/", "tables/orders/salaries/")
 	}
 	w.owner.runs(strings.Replace(line, " --topic salaries", "", 1), "\n    salaries ")
-	w.owner.runs("invite delete both", "isthmus grant delete both-table-orders-2\n")
-	w.owner.runs("grant delete both-table-orders-2")
+	w.owner.runs("invite delete both", "loses: query the tables of the topic checkouts", "loses: query the tables of the topic salaries")
 }

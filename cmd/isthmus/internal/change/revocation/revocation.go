@@ -179,7 +179,11 @@ func ChangeRole(o *cli.Operator, marks []client.ClosedRole, endpoint string, ope
 	}
 	if !open {
 		r.Mark = func(string) { markClosed(o, marks) }
-		return denyRoles(o.Life, newIAM(c, endpoint), r)
+		err := denyRoles(o.Life, newIAM(c, endpoint), r)
+		if errors.As(err, new(*types.NoSuchEntityException)) { // it was only printed. Somebody may still create it, so it gets no mark
+			return nil
+		}
+		return err
 	}
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout+cli.AWSTimeout)
 	defer cancel()
