@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -65,6 +66,10 @@ func (v *visit) offerMirror(f *form, topic string, typed bool) bool {
 	}
 	if chosen {
 		f.add(field{Name: "mirror-share", Label: "Share of the mirror", flag: "mirror-share", Hint: "Leave it empty for the share for-GROUP."})
+	}
+	group := strings.TrimSpace(f.values.Get("group"))
+	if slices.ContainsFunc(v.cluster.config.Revocations, func(r client.Revocation) bool { return r.Group == group }) {
+		f.add(field{Kind: checkField, Name: "widen-filters", Label: "Allow more than its filters passed before the revocation", flag: "widen-filters"})
 	}
 	return chosen
 }

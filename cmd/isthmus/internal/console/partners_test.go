@@ -436,3 +436,11 @@ func TestWhyOffersTheFormOfItsAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyATickGivesARevokedPartnerMoreThanItsFilters(t *testing.T) {
+	s, w := newShop(t)
+	w.config.Revocations = []client.Revocation{{Group: "acme", At: today}}
+	s.has("admin", "/do/invite?group=acme&topic=orders", `name="widen-filters"`, "!--widen-filters")
+	s.has("admin", "/do/invite?group=acme&topic=orders&widen-filters=on", "--widen-filters")
+	s.has("admin", "/do/invite?group=ads&topic=orders", "!widen-filters")
+}

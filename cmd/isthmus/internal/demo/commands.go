@@ -26,6 +26,9 @@ func (player) StartAgent(context.Context, play.Agent) (string, error) {
 	return "", play.ErrDemoIsFull
 }
 
+// FollowBindings implements play.Playground. No account can join the demo.
+func (player) FollowBindings(context.Context) error { return nil }
+
 // Publish lets the user's commands find the demo until withdraw is called. login has their variables for the control plane and the agents.
 func (d *Demo) Publish(ctx context.Context, dir string, login map[string]string) (withdraw func() error, err error) {
 	if _, none := play.Find(ctx, play.OfDemo); none == nil {

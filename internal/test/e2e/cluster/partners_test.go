@@ -193,8 +193,7 @@ func TestAnEndChangesNothingElse(t *testing.T) {
 	if said := shop.runs("grant list --group acme"); strings.Contains(said, "fetch") {
 		t.Errorf("a writer may read:\n%s", said)
 	}
-	shop.runs("invite create acme --yes --topic orders", "its agents need the role fetch")
-	acme.joins(code) // which restarts a playground's agent
+	shop.runs("invite create acme --yes --topic orders") // the playground restarts the agent with the new role
 	acme.gets("consume orders", "ada@")
 	shop.runs("invite create acme --account acme --yes --topic orders --keep id")
 	shop.runs("invite create acme --topic orders --until 2030-01-01 --yes")

@@ -12,7 +12,9 @@ func TestAPartnerReadsQueriesAndWritesBackAfterOneJoin(t *testing.T) {
 	shop, acme := startShop(t)
 	code := shop.runs("invite create acme --account acme --topic orders --topic orders:table --topic scores:write --yes",
 		"the topic scores", "the table of orders")
-	acme.runs("join --yes "+invitationText.FindString(code), "read orders", "write to scores", "role for tables")
+	acme.runs("join --yes "+invitationText.FindString(code), "read orders", "write to scores", "role for tables",
+		"ISTHMUS_PLAY=shop isthmus table login acme --engine duckdb --out lake.sql")
+	shop.runs("table login acme --engine duckdb --out lake.sql")
 	acme.gets("consume orders", "globex")
 	acme.gets("table list", "orders")
 	acme.types(`{"order":1,"score":0.9}`+"\n", "produce scores", 0)
@@ -22,6 +24,16 @@ func TestAPartnerReadsQueriesAndWritesBackAfterOneJoin(t *testing.T) {
 	shop.lacks("", "invite create acme --topic churn:write --yes", "isthmusinvite", "restarts")
 	acme.types("1\n", "produce churn", 0)
 	shop.runs("revoke acme --topic churn --access write --yes")
+	acme.gets("consume orders", "globex")
+}
+
+func TestThePlaygroundGivesAnAgentItsNewRole(t *testing.T) {
+	t.Parallel()
+	shop, acme := startShop(t)
+	acme.joins(shop.runs("invite create acme --account acme --topic orders --yes"))
+	shop.lacks("", "invite create acme --topic notes:write --yes", "agent.yaml")
+	acme.types("note 1\n", "produce notes", 0)
+	shop.gets("consume notes", "note 1")
 	acme.gets("consume orders", "globex")
 }
 

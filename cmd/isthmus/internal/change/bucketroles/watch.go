@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -45,6 +46,9 @@ func (w *watch) Watch(ctx context.Context, work func(context.Context) error) err
 		w.quiet = w.quiet || w.foreseen != nil // nobody knows which part of that request has been done
 	}
 	err = errors.Join(err, w.matchRoles()) // also after an error, because a part may have been done
+	if w.before != nil && o.Life.Err() == nil {
+		err = errors.Join(err, play.FollowBindings(o.Life))
+	}
 	if w.before != nil && !w.quiet {
 		w.noteChanges()
 	}

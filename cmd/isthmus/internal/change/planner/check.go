@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
@@ -141,7 +142,8 @@ func (p *Plan) checkBindings(w wantedGrant) error {
 	}
 	hadAccess := slices.ContainsFunc(p.Before.Topics, func(x partners.Topic) bool { return x.Grant.Access == w.Access })
 	hasAgents := len(own) > 0 || (!p.was.Rights.SeesAll() && len(p.Before.Topics) > 0 && !p.Before.Invited)
-	if hasAgents && !hadAccess && p.Before.Guest == "" && !p.was.Runs(w.Group, w.Access) {
+	runsItsOwn := hasAgents && p.Before.Guest == "" && !play.RunsAgent(w.Group)
+	if runsItsOwn && !hadAccess && !p.was.Runs(w.Group, w.Access) {
 		p.warn("To %s topics, its agents need the role %s: it adds that to roles in agent.yaml, and restarts them.", words.Verb(w.Access), w.Access)
 	}
 	if len(own) == 0 || slices.ContainsFunc(own, func(b client.Binding) bool { return len(b.Shares) == 0 || slices.Contains(b.Shares, w.Share) }) {

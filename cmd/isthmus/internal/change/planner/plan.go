@@ -191,7 +191,7 @@ func (x Planner) Plan(ctx context.Context, v *mirrors.Cluster, w Wish) (*Plan, e
 	}
 	for _, plan := range []func(context.Context) error{
 		p.restartMirrors, p.planTopics, p.planTables, p.planInvitation, p.planPasswords, p.planGrants, p.planServers, p.planRoles,
-		p.checkTerms, p.warnOfOwners,
+		p.checkTerms, p.checkKeptFilters, p.noteFormerFilters, p.warnOfOwners,
 	} {
 		if err := plan(ctx); err != nil {
 			return nil, err

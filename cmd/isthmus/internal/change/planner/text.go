@@ -124,7 +124,10 @@ func (p *Plan) card(x partners.Topic, samples map[string]Sample) []string {
 
 // Difference shows the terms before and after the plan.
 func (p *Plan) Difference() []string {
-	ends := map[string]bool{}
+	ends, endOf := map[string]bool{}, lastDayOf
+	if p.movesEndWithinDay() {
+		endOf = lastSecondOf
+	}
 	for _, x := range slices.Concat(p.Before.Topics, p.After.Topics) {
 		ends[endOf(x)] = true
 	}
@@ -180,7 +183,26 @@ func withoutCopies(all []partners.Topic) []partners.Topic {
 	return slices.DeleteFunc(slices.Clone(all), func(x partners.Topic) bool { return x.Grant.CopyOf != "" })
 }
 
-func endOf(x partners.Topic) string {
+// movesEndWithinDay reports whether days alone would hide that a grant gets another end.
+func (p *Plan) movesEndWithinDay() bool {
+	was := map[string]partners.Topic{}
+	for _, x := range p.Before.Topics {
+		was[x.Grant.Name] = x
+	}
+	return slices.ContainsFunc(p.After.Topics, func(x partners.Topic) bool {
+		old, had := was[x.Grant.Name]
+		return had && !old.Grant.Until.Equal(x.Grant.Until) && lastDayOf(old) == lastDayOf(x)
+	})
+}
+
+func lastSecondOf(x partners.Topic) string {
+	if x.Ended || x.Grant.Until.IsZero() {
+		return lastDayOf(x)
+	}
+	return "until " + untilFlag(x.Grant.Until)
+}
+
+func lastDayOf(x partners.Topic) string {
 	if x.Ended {
 		return "expired on " + words.LastDay(x.Grant.Until)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -68,7 +69,12 @@ func (x *Cluster) ExportPartners(ctx context.Context, f *clusterfile.File, all b
 			continue
 		}
 		topics := derivedFrom(t, index)
-		if len(topics) == 0 || !e.isPartner(t, index) {
+		if len(topics) == 0 {
+			continue
+		}
+		if !e.isPartner(t, index) {
+			why := "no agent of it has joined, so its grants are plain entries. For a server, this prints a code: " + invite.ServersCommand(t.Group, "HOST")
+			x.leaveOut(len(f.Bindings) > 0 && e.lacksLogin(t), "the entry of partner", t.Group, why) // a share's file has no logins
 			continue
 		}
 		if why := e.whyPlain(topics); x.leaveOut(why != "", "the entry of partner", t.Group, why+". Its parts have plain entries") {
@@ -85,6 +91,13 @@ func (x *Cluster) ExportPartners(ctx context.Context, f *clusterfile.File, all b
 	e.takeOut(f, taken)
 	e.takeOutGuests(f)
 	return nil
+}
+
+// lacksLogin reports whether a group needs agents, and nothing says how they log in. The host of an unused code isn't among the facts.
+func (e partnersExport) lacksLogin(t partners.Terms) bool {
+	needsAgents := slices.ContainsFunc(t.Topics, func(term partners.Topic) bool { return term.Grant.Access != controlpb.AccessTable })
+	isBound := slices.ContainsFunc(e.Bindings, func(b client.Binding) bool { return b.Group == t.Group })
+	return needsAgents && !isBound && t.Account.ID == "" && e.Rights.SeesAll() && !e.Open
 }
 
 // isPartner reports whether a group is better described by its terms than by its grants, and an empty cluster would know who it is.

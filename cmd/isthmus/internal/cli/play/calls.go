@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -36,6 +37,8 @@ type Playground interface {
 	Accounts() []Account
 	// StartAgent replaces the agent of an account, and returns its address for Kafka clients.
 	StartAgent(context.Context, Agent) (string, error)
+	// FollowBindings restarts the agents of accounts whose bindings now have other roles.
+	FollowBindings(context.Context) error
 }
 
 // Address names a file with the URL of a playground. The URL has a secret, which keeps out other users and web pages.
@@ -65,6 +68,7 @@ func Publish(at Address, p Playground, mux *http.ServeMux, base string) (withdra
 		address, err := p.StartAgent(r.Context(), a)
 		respond(w, address, err)
 	})
+	mux.HandleFunc("POST "+path+"/bindings", func(w http.ResponseWriter, r *http.Request) { respond(w, nil, p.FollowBindings(r.Context())) })
 	mux.HandleFunc("POST "+path+"/wait", func(_ http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err == nil { // only then does the server notice that a caller leaves
 			<-r.Context().Done()
@@ -124,6 +128,23 @@ func (p *Player) StartAgent(ctx context.Context, group, identity string, roles [
 // StartGuest makes the playground run the agent of a guest, at the guest's address.
 func (p *Player) StartGuest(ctx context.Context, group, identity, address string) error {
 	return p.call(ctx, agentTimeout, "/agent", Agent{Group: group, Identity: identity, Guest: address}, &address)
+}
+
+// FollowBindings has the playground of this process, if there is one, give its agents the roles of their bindings. A real account edits
+// its agents' options for that.
+func FollowBindings(ctx context.Context) error {
+	if current == nil {
+		return nil
+	}
+	if err := current.call(ctx, agentTimeout, "/bindings", nil, new(any)); err != nil {
+		return fmt.Errorf("the playground can't restart an agent with its new roles: %w", err)
+	}
+	return nil
+}
+
+// RunsAgent reports whether the playground of this process runs the agent of a group that has joined.
+func RunsAgent(group string) bool {
+	return current != nil && slices.ContainsFunc(current.All[1:], func(a Account) bool { return a.Group == group })
 }
 
 // WhileRunning calls run, and ends it when the playground of this process stops. The next one has other addresses and credentials.

@@ -106,10 +106,16 @@ func Pasted(command string) string {
 
 var advised = regexp.MustCompile(`(` + Variable + `=\S+ |^|[\s(])isthmus ([a-z-]+)`)
 
+// forOperator comes before a command that a refusal advises to the cluster's owner.
+const forOperator = "an operator can create it: "
+
 // Advice is Pasted for each command within a text.
 func Advice(text string) string {
 	if current == nil {
 		return text
+	}
+	if strings.Contains(text, forOperator) {
+		text = strings.ReplaceAll(text, forOperator+"isthmus ", forOperator+As(current.All[0].Name, "isthmus "))
 	}
 	return advised.ReplaceAllStringFunc(text, func(found string) string {
 		parts := advised.FindStringSubmatch(found)

@@ -7,9 +7,10 @@ func TestAdvice(t *testing.T) {
 	if got := Advice(hint); got != hint {
 		t.Errorf("outside a playground: %q", got)
 	}
-	current = &Player{Account: Account{Name: "shop"}, Commands: []string{"topic", "consumer-group"}}
+	current = &Player{Account: Account{Name: "shop"}, All: []Account{{Name: "owner"}}, Commands: []string{"topic", "consumer-group", "grant"}}
 	defer func() { current = nil }()
 	for text, want := range map[string]string{
+		"(an operator can create it: isthmus grant create)": "(an operator can create it: ISTHMUS_PLAY=owner isthmus grant create)",
 		hint: "no topic a (ISTHMUS_PLAY=shop isthmus topic list shows all topics)",
 		"run isthmus topic list, or:\n  isthmus consumer-group list": "run ISTHMUS_PLAY=shop isthmus topic list, or:\n  ISTHMUS_PLAY=shop isthmus consumer-group list",
 	} {

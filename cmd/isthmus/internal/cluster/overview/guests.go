@@ -71,6 +71,15 @@ func (r *Report) startHelp(group string) string {
 	if r.isGuest(group) {
 		return GuestsAgentsPage
 	}
+	all := r.Reach().Bindings
+	at := slices.IndexFunc(all, func(b client.Binding) bool { return b.Group == group })
+	needsBinding := len(all) > 0 && r.rights.SeesAll() && !r.Reach().Open
+	switch {
+	case at >= 0 && all[at].Host != "":
+		return "isthmus agent --join CODE --state DIR"
+	case at < 0 && needsBinding && slices.Contains(r.unstarted, group):
+		return "isthmus invite create " + argument(group) + " --server HOST"
+	}
 	return "isthmus agent --group " + argument(group)
 }
 

@@ -59,7 +59,7 @@ and iam:DeleteRolePolicy in the bucket's account.`,
 	}
 	c := &revokeCommand{cloud: setup.NewFlags()}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
-		f.StringArrayVar(&c.topics, "topic", nil, "revoke only the access to this topic, and delete the group's own mirror of it; can be repeated")
+		f.StringArrayVar(&c.topics, "topic", nil, "revoke only the access to this topic, and delete the group's own mirror of it; TOPIC:write overrides --access; can be repeated")
 		f.StringArrayVar(&c.shares, "share", nil, "revoke only the access to this share; can be repeated")
 		f.StringArrayVar(&c.accesses, "access", nil, "revoke only this access: read, write, table, jobs or mirror; can be repeated")
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
@@ -36,16 +37,23 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 	}
 	w := planner.Wish{Group: group}
 	var names []string
+	hasSuffix := false
 	for i, list := range slices.Concat(c.topics, c.shares) {
 		for name := range strings.SplitSeq(list, ",") {
 			if name = strings.TrimSpace(name); name == "" {
 				return usage.Error{Err: errors.New("--topic or --share has an empty value, as from a variable that isn't set")}
 			}
-			r := planner.Removal{Topic: name}
+			r, accesses := planner.Removal{Topic: name}, c.accesses
 			if i >= len(c.topics) {
 				r = planner.Removal{Share: name}
+			} else if plain, suffix, overrides := strings.Cut(name, ":"); overrides {
+				access, err := grants.AccessFlag(suffix, grants.AskedAccesses)
+				if err != nil || plain == "" || strings.TrimSpace(suffix) == "" {
+					return usage.Error{Err: fmt.Errorf("--topic %q: write a topic, and after the colon read, write or table", name)}
+				}
+				r.Topic, accesses, hasSuffix = strings.TrimSpace(plain), []string{access}, true
 			}
-			for _, r.Access = range c.accesses {
+			for _, r.Access = range accesses {
 				w.Remove = append(w.Remove, r)
 			}
 			names = append(names, name)
@@ -60,7 +68,7 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 		return err
 	}
 	text := fmt.Sprintf("✓ %s has lost %s.", group, schemas.Few(names))
-	if c.accesses[0] != "" {
+	if c.accesses[0] != "" && !hasSuffix {
 		var kinds []string
 		for _, access := range c.accesses {
 			kinds = append(kinds, topic.AccessWord(access))

@@ -17,10 +17,11 @@ func TestAnUndoGivesNoMoreThanWasTaken(t *testing.T) {
 		Grants: []client.AccessGrant{{Name: "p", Group: "ana", Share: "a", Access: "fetch"}},
 	}, time.Unix(1000, 0)
 	taken := client.Revocation{Group: "ana", At: at}
-	taken.Grants = []client.AccessGrant{{Name: "p"}, {Name: "terraforms"}, {Name: "expired", Until: at}, {Name: "copy", CopyOf: "all"}, {Name: "free"}}
+	taken.Grants = []client.AccessGrant{w.Grants[0], {Name: "terraforms"}, {Name: "expired", Until: at}, {Name: "copy", CopyOf: "all"}, {Name: "free"}}
 	owned := &controlpb.AccessFile{Grants: []*controlpb.Grant{{Name: "terraforms"}}}
 	var notes strings.Builder
-	if _, back := takeBack(&cli.Operator{Err: &notes}, w, taken, owned); len(back) != 1 || back[0].Name != "free" || strings.Count(notes.String(), "\n") != 3 {
-		t.Errorf("%v, %s", back, &notes)
+	back, err := grantsBack(&cli.Operator{Err: &notes}, w, taken, owned)
+	if err != nil || len(back) != 1 || back[0].Name != "free" || strings.Count(notes.String(), "\n") != 3 {
+		t.Errorf("%v, %v, %s", back, err, &notes)
 	}
 }

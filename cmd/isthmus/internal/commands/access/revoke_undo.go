@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
@@ -19,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
 // giveBack undoes a revocation. The control plane forgets the revocation last, so that a second run can finish the first.
@@ -31,7 +33,11 @@ func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.
 	if err != nil {
 		return err
 	}
-	bindings, back := takeBack(o, w, taken, owned.Files.GetAccessFile())
+	back, err := grantsBack(o, w, taken, owned.Files.GetAccessFile())
+	if err != nil {
+		return err
+	}
+	bindings := bindingsBack(o, w, taken, owned.Files.GetAccessFile())
 	if _, isGuest := w.Guest(group); isGuest {
 		o.Note("this makes the guest's old passwords work again. If one has leaked, replace it first: %s", invite.PasswordCommand(group))
 	}
@@ -153,19 +159,60 @@ func dropNewCopies(ctx context.Context, o *cli.Operator, taken client.Revocation
 	return err
 }
 
-// takeBack returns the bindings and grants of a revocation that come back. What has taken one of the names since stays.
-func takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (bindings []*controlpb.WallChange, back []client.AccessGrant) {
+// grantsBack returns the grants of a revocation that come back. One whose name now means other access gets a new name.
+func grantsBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (back []client.AccessGrant, _ error) {
 	have := grants.ByName(w)
+	for _, x := range owned.GetGrants() {
+		have[x.GetName()] = client.AccessGrant{
+			Name: x.GetName(), Group: x.GetGroup(), Share: x.GetShare(), Access: x.GetAccess(),
+			Topic: x.GetTopic(), Prefix: x.GetPrefix(), ConsumerGroup: x.GetConsumerGroup(),
+		}
+	}
+	present := slices.Collect(maps.Values(have))
 	for _, g := range taken.Grants {
-		switch _, exists := have[g.Name]; {
+		if _, exists := have[g.Name]; !exists {
+			have[g.Name] = g
+		}
+	}
+	for _, g := range taken.Grants {
+		givesSame := func(x client.AccessGrant) bool {
+			sameUse := x.Group == g.Group && x.Share == g.Share && x.Access == g.Access && x.ConsumerGroup == g.ConsumerGroup
+			return sameUse && x.Topic == g.Topic && x.Prefix == g.Prefix && !x.Waits && !grants.HasEnded(x)
+		}
+		switch {
 		case g.CopyOf != "": // its original brings it back
-		case exists || slices.ContainsFunc(owned.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }):
-			o.Note("there is a grant %s already, which stays as it is", g.Name)
 		case grants.HasEnded(g):
 			o.Note("grant %s has expired, and stays away", g.Name)
+		case !slices.ContainsFunc(present, func(x client.AccessGrant) bool { return x.Name == g.Name }):
+			back = append(back, g)
+		case slices.ContainsFunc(present, givesSame):
+			o.Note("a newer grant gives what grant %s gave, and stays as it is", g.Name)
+		case g.Share == controlpb.AllShares: // only its name tells which of its copies were deleted
+			return nil, fmt.Errorf("nothing was restored, because another grant is now called %s: delete that first", g.Name)
 		default:
+			name := freeName(g.Name, func(name string) bool { _, exists := have[name]; return exists })
+			o.Note("another grant is now called %s, so the earlier one comes back as %s", g.Name, name)
+			g.Name, have[name] = name, g
 			back = append(back, g)
 		}
+	}
+	return back, nil
+}
+
+// freeName adds the first number to a name with which it isn't taken.
+func freeName(base string, isTaken func(string) bool) string {
+	base = base[:min(len(base), segment.MaxName-len("-1000"))]
+	for n := 2; ; n++ {
+		if name := fmt.Sprintf("%s-%d", base, n); !isTaken(name) {
+			return name
+		}
+	}
+}
+
+// bindingsBack returns the bindings of a revocation that come back. A newer binding of the group's agents with the same name stays.
+func bindingsBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (bindings []*controlpb.WallChange) {
+	isTaken := func(name string) bool {
+		return slices.ContainsFunc(slices.Concat(w.Bindings, taken.Bindings), func(x client.Binding) bool { return x.Name == name })
 	}
 	for _, b := range taken.Bindings {
 		now := slices.IndexFunc(w.Bindings, func(x client.Binding) bool { return x.Name == b.Name })
@@ -177,6 +224,11 @@ func takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, o
 			b = w.Bindings[now]
 			b.Member = append(slices.DeleteFunc(slices.Clone(b.Member), func(group string) bool { return group == taken.Group }), taken.Group)
 			bindings = append(bindings, b.Put())
+		case now >= 0 && b.Group != "" && w.Bindings[now].Group != b.Group:
+			if !slices.ContainsFunc(w.Bindings, func(x client.Binding) bool { return x.Group == b.Group && x.Match == b.Match }) {
+				b.Name = freeName(b.Name, isTaken)
+				bindings = append(bindings, b.Put())
+			}
 		case now >= 0:
 			o.Note("there is a binding %s already, which stays as it is", b.Name)
 		case hadMore: // the revocation has left that binding, so somebody else has deleted it
@@ -185,5 +237,5 @@ func takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, o
 			bindings = append(bindings, b.Put())
 		}
 	}
-	return bindings, back
+	return bindings
 }

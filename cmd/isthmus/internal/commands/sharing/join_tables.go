@@ -4,8 +4,10 @@ import (
 	"context"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // readsTables reports whether the invitation is only to tables, for which the account needs no agents.
@@ -29,11 +31,20 @@ func (j *joining) finishTables(ctx context.Context, accepted client.Accepted) er
 	}
 	j.sayJoined("your query engines need no agents")
 	j.sayTableRole(accepted.Bucket.Role())
-	j.saySetting("Iceberg catalog", "ask "+j.inviter()+" for a login")
 	j.say("\n")
+	j.sayHowToQuery()
 	j.sayContext(previous)
 	j.say("Try: isthmus table list\n")
 	return nil
+}
+
+// sayHowToQuery names the steps to SQL. Only an admin can create the login that an engine needs at the catalog.
+func (j *joining) sayHowToQuery() {
+	group := j.report.Grant.Group
+	login := "isthmus table login " + shell.Quote(group) + " --engine duckdb --out lake.sql"
+	j.say("To query, you need a login at the Iceberg catalog. Ask %s for the file from:\n", j.inviter())
+	j.say("  %s\n", play.ForOwner(login))
+	j.say("Then: duckdb -init lake.sql -c 'SHOW ALL TABLES'\n\n")
 }
 
 // sayTableRole names the role with which query engines read, if there is one.

@@ -174,6 +174,9 @@ func (j *joining) sayClient(ctx context.Context, servers string, accepted client
 		}
 	}
 	j.say("\n")
+	if accesses[grants.Table] {
+		j.sayHowToQuery()
+	}
 }
 
 // readAsMember asks for what the invitation doesn't say: the fields of filtered topics, and the roles for tables.

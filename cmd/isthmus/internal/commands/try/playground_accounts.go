@@ -81,7 +81,8 @@ type stage struct {
 	operator *client.Client
 	own      int // agents of the first account, whose ports come first
 
-	starting sync.Mutex // held while an agent is replaced
+	starting sync.Mutex            // held while an agent is replaced
+	joined   map[string]play.Agent // by account; guarded by starting
 }
 
 // startStage creates the accounts and the bucket. From then on, this process has only the credentials of the first account.
@@ -93,7 +94,7 @@ func startStage(ctx context.Context, p *playground, dir string, log *slog.Logger
 	if err != nil {
 		return nil, err
 	}
-	s := &stage{cloud: c, options: p, log: log}
+	s := &stage{cloud: c, options: p, log: log, joined: map[string]play.Agent{}}
 	for i, name := range p.accounts {
 		id := strings.Repeat(strconv.Itoa(i+2), 12)
 		a := play.Account{Name: name, ID: id, Dir: filepath.Join(dir, "accounts", name), Env: c.createAdmin(id)}
@@ -238,6 +239,38 @@ func (s *stage) StartAgent(ctx context.Context, a play.Agent) (string, error) {
 	if a.Guest != "" {
 		return a.Guest, s.startGuest(ctx, a)
 	}
+	s.starting.Lock()
+	defer s.starting.Unlock()
+	return s.replaceAgent(ctx, a)
+}
+
+// FollowBindings implements play.Playground.
+func (s *stage) FollowBindings(ctx context.Context) error {
+	s.starting.Lock()
+	defer s.starting.Unlock()
+	if len(s.joined) == 0 {
+		return nil
+	}
+	w, err := s.operator.AccessConfig(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range w.Bindings {
+		for _, a := range s.joined {
+			if b.Group != a.Group || b.Match.ARN != a.Identity || slices.Equal(b.Roles, slices.Sorted(slices.Values(a.Roles))) {
+				continue
+			}
+			a.Roles = b.Roles
+			if _, err := s.replaceAgent(ctx, a); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// replaceAgent returns the address of the new agent. The caller holds starting.
+func (s *stage) replaceAgent(ctx context.Context, a play.Agent) (string, error) {
 	i := slices.Index(s.options.accounts, a.Account)
 	if i < 1 {
 		return "", fmt.Errorf("it runs no further agent for %s: join again with --out agent.yaml, and start one with isthmus agent --config agent.yaml", a.Account)
@@ -247,8 +280,6 @@ func (s *stage) StartAgent(ctx context.Context, a play.Agent) (string, error) {
 		return "", err
 	}
 	s.logIn(&config, s.accounts[i], a.Identity)
-	s.starting.Lock()
-	defer s.starting.Unlock()
 	if err := s.cluster.Remove(ctx, a.Account); err != nil {
 		return "", err
 	}
@@ -258,6 +289,7 @@ func (s *stage) StartAgent(ctx context.Context, a play.Agent) (string, error) {
 	if err := s.cluster.Add(ctx, a.Account, config); err != nil {
 		return "", err
 	}
+	s.joined[a.Account] = a
 	return s.Accounts()[i].Kafka, nil
 }
 
