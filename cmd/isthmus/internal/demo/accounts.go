@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/controlkafka"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
@@ -299,6 +300,9 @@ func (w *accounts) revoke(ctx context.Context, g group) error {
 func (w *accounts) restore(ctx context.Context, c Cluster) error {
 	for _, u := range analytics.uses {
 		w.world.SetPermission(w.world.RoleARN(dataAccount, analytics.bucketRole(u)), w.allowed[analytics.bucketRole(u)])
+	}
+	if err := revocation.UnlessNotFound(w.operator.RestoreGroup(ctx, analytics.name, "")); err != nil { // a revoked group gets nothing
+		return err
 	}
 	if err := w.requestAccess(ctx, c, "our dashboard has stopped"); err != nil {
 		return err

@@ -83,3 +83,12 @@ func TestOnlyUntilChangesAnExpiry(t *testing.T) {
 	shop.gets("access", "expired")
 	shop.refuses("invite create acme --until 30d --yes", "refunds expired before the rest")
 }
+
+func TestRenewingATopicRenewsReadingBesideAValidTable(t *testing.T) {
+	t.Parallel()
+	shop, acme := startShop(t)
+	acme.joins(shop.runs("invite create acme --account acme --topic orders --topic orders:table --yes"))
+	shop.endsGrant("acme-fetch-default")
+	shop.runs("invite create acme --topic orders --until 2099-01-01 --yes")
+	acme.gets("consume orders", "globex")
+}

@@ -183,12 +183,14 @@ func (p *Plan) gives(x partners.Topic, g client.AccessGrant) bool {
 }
 
 // renewTopic gives the partner's grants for a topic the end of another grant. It reports whether there are any. A grant that has ended
-// counts only if none is valid.
+// counts only if none is valid, or if it has the other grant's access and none with that access is valid.
 func (p *Plan) renewTopic(g client.AccessGrant, anyAccess bool) bool {
 	all := slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool { return !p.gives(x, g) || (!anyAccess && x.Grant.Access != g.Access) })
-	valid := slices.ContainsFunc(all, func(x partners.Topic) bool { return !x.Ended })
 	filtered := slices.ContainsFunc(all, p.isCopy)
 	for _, x := range all {
+		valid := slices.ContainsFunc(all, func(y partners.Topic) bool {
+			return !y.Ended && (x.Grant.Access != g.Access || y.Grant.Access == g.Access)
+		})
 		want := wantedGrant{AccessGrant: x.Grant, named: true}
 		if want.Name, want.Waits, want.Unasked, want.Until = "", false, false, g.Until; (!x.Ended || (!valid && p.isCopy(x) == filtered)) && !p.wants(x.Grant) {
 			p.wanted = append(p.wanted, want)
