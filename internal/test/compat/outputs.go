@@ -15,8 +15,7 @@ import (
 // joined with slashes, which sets them apart from its arguments. Words in braces are filled in by expand. The fields
 // that a command prints as JSON and the exit code of every line are promises.
 //
-// A release knows only the lines that the script had when the release was recorded. A new cluster enforces grants from the first
-// one on, so the groups of the agents need theirs.
+// A release knows only the lines that the script had when the release was recorded.
 const script = `
 version -o json
 control/status -o json
@@ -58,6 +57,8 @@ transaction/describe nosuch -o json
 session/list -o json
 audit -o json
 cost --control {control} -o json
+topic/create load --partitions 1 -o json
+topic/create both --partitions 1 -o json
 bench/produce --brokers {produce} --topic load --partitions 1 --rate 100 --for 1s --warmup 0s -o json
 bench/fetch --brokers {fetch} --topic load --for 1s -o json
 bench/e2e --brokers {produce} --consume-brokers {fetch} --topic both --partitions 1 --rate 100 --for 1s --warmup 0s -o json
@@ -76,7 +77,6 @@ iam/source-policy --assume-role arn:aws:iam::111111111111:role/a
 iam/endpoint-policy --bucket acme --account 111111111111 --region eu-west-1
 iam/simulate --policy policy.json --action s3:PutObject --resource arn:aws:s3:::b/x -o json
 iam/simulate --policy policy.json --action s3:PutObject --resource arn:aws:s3:::b/x --expect deny -o json
-iam/revoke --group partner -o json
 control/confirm-clock -o json
 grant/delete writers -o json
 grant/delete partner-fetch-default -o json

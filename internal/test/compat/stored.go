@@ -30,8 +30,14 @@ var volatile = []string{"lag_seconds", "agents", "since", "sessions"}
 
 // load creates a topic with records and a consumer group.
 func (c *cluster) load(ctx context.Context) error {
-	if _, err := c.operator(ctx, "topic create events --partitions 4"); err != nil {
-		return err
+	for _, line := range []string{
+		"topic create events --partitions 4",
+		"grant create fills --group " + producing + " --access produce --topic events",
+		"grant create reads --group " + consuming + " --access fetch --topic events",
+	} {
+		if _, err := c.operator(ctx, line); err != nil {
+			return err
+		}
 	}
 	if err := c.fill(ctx, "events", 500, kgo.NoCompression()); err != nil {
 		return err
@@ -196,6 +202,7 @@ func lost(old, now any, path string) []string {
 		}
 	case []any:
 		now, _ := now.([]any)
+		now = withoutAdded(old, now)
 		for i, value := range old {
 			if i < len(now) {
 				all = append(all, lost(value, now[i], fmt.Sprintf("%s[%d]", path, i))...)
@@ -210,6 +217,19 @@ func lost(old, now any, path string) []string {
 	}
 	slices.Sort(all)
 	return all
+}
+
+// withoutAdded leaves out the named entries that the old list lacks, such as the grants that an upgrade has added.
+func withoutAdded(old, now []any) []any {
+	nameOf := func(entry any) string {
+		fields, _ := entry.(map[string]any)
+		name, _ := fields["name"].(string)
+		return name
+	}
+	return slices.DeleteFunc(slices.Clone(now), func(entry any) bool {
+		isKnown := slices.ContainsFunc(old, func(x any) bool { return nameOf(x) == nameOf(entry) })
+		return nameOf(entry) != "" && !isKnown
+	})
 }
 
 // snapshotFiles match the snapshot of a control node: a folder in 668833f, and a file in later versions.
