@@ -45,6 +45,9 @@ func newRunbook(t *testing.T, page, heading, settings string, env ...string) *ru
 	}
 	r := &runbook{t: t, env: env, path: t.TempDir()}
 	for _, m := range shellBlock.FindAllStringSubmatch(docpage.Section(string(text), heading), -1) {
+		if strings.Contains(settings, "KEY= ") { // the page says to give the flag only if the cluster has a key
+			m[1] = strings.ReplaceAll(m[1], ` --secrets-key "$KEY"`, "")
+		}
 		r.blocks = append(r.blocks, m[1])
 	}
 	if len(r.blocks) < 3 {
