@@ -51,7 +51,9 @@ type pinPublisher struct {
 
 // reportsAccess reports whether the leader publishes its pin for the sake of the metadata. No option says so, because a changed option
 // would make Terraform replace the machines.
-func (c *Config) reportsAccess() bool { return c.Access != "" && strings.HasPrefix(c.BucketURL, "s3://") }
+func (c *Config) reportsAccess() bool {
+	return c.Access != "" && strings.HasPrefix(c.BucketURL, "s3://")
+}
 
 // attempt is what a node has tried to publish, and why that has failed.
 type attempt struct {

@@ -32,11 +32,15 @@ func (s *service) trustGroup(ctx context.Context, who access.Caller) error {
 		return nil
 	}
 	var have []*controlpb.Grant
-	revoked := false
+	var revoked, needsNone bool
 	s.node.Peek(func(st *control.State) {
 		config := st.DescribeAccessConfig()
 		have, revoked = config.GetGrants(), len(config.GetRevocations()) > 0
+		needsNone = config.GetUnenforced() && !st.AwaitsEnforcement()
 	})
+	if needsNone { // under the rules of version 0.6, a first grant would shut out all other groups
+		return nil
+	}
 	if revoked || slices.ContainsFunc(have, func(g *controlpb.Grant) bool { return !strings.HasPrefix(g.GetName(), trustedPrefix) }) {
 		return nil // somebody manages access now
 	}

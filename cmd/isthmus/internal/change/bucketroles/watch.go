@@ -59,10 +59,8 @@ func (w *watch) Watch(ctx context.Context, work func(context.Context) error) err
 }
 
 func (w *watch) matchRoles() error {
-	if w.keepsRoles || w.o.Life.Err() != nil {
-		return nil
-	}
-	if errors.Is(w.unread, client.ErrDenied) { // who may not see grants can't change any
+	interrupted := w.o.Life.Err() != nil
+	if w.keepsRoles || interrupted || errors.Is(w.unread, client.ErrDenied) { // who may not see grants can't change any
 		return nil
 	}
 	var unknown error

@@ -5,12 +5,13 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"github.com/isthmusdata/isthmus/control/node"
 	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/isthmusdata/isthmus/control/node"
 )
 
 // The tests here need no cluster. Those that do are in internal/test/e2e/cluster.
