@@ -326,16 +326,3 @@ func TestASnapshotWithATableRoleOpensUnderAllRules(t *testing.T) {
 		}
 	}
 }
-
-func TestANewCodeForAServerEndsItsEarlierOne(t *testing.T) {
-	w := newInviting(t)
-	for _, x := range [][2]string{{"lost", "a.example"}, {"other", "b.example"}, {"new", "a.example"}} {
-		token := &controlpb.JoinToken{Hash: hashOfSecret(x[0]), Until: w.now + 1000, Group: "prod", Roles: []string{toRead}, Host: x[1]}
-		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: token}})
-	}
-	for secret, want := range map[string]bool{"lost": false, "other": true, "new": true} {
-		if _, valid := w.s.JoinToken(hashOfSecret(secret)); valid != want {
-			t.Errorf("%s: valid is %v", secret, valid)
-		}
-	}
-}

@@ -58,9 +58,6 @@ func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits 
 	if known {
 		ac.schedule.Delete(tokenTimer(have))
 	}
-	if t.GetHost() != "" { // so that a new code for a server ends one that was lost
-		ac.dropTokens(func(x *controlpb.JoinToken) bool { return x.GetGroup() == t.GetGroup() && x.GetHost() == t.GetHost() })
-	}
 	ac.setToken(t)
 	ac.schedule.Set(tokenTimer(t))
 	return base.Status{}
@@ -126,11 +123,14 @@ func (s *State) ConsumeToken(c *controlpb.ConsumeTokenCommand) (*controlpb.Bindi
 }
 
 func (ac *accessConfig) dropTokensOf(group string) {
-	ac.dropTokens(func(t *controlpb.JoinToken) bool { return t.GetGroup() == group })
-}
-
-func (ac *accessConfig) dropTokens(gone func(*controlpb.JoinToken) bool) {
-	for _, t := range base.Those(ac.joinTokens.Values(), gone) {
+	var void []*controlpb.JoinToken
+	ac.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
+		if t.GetGroup() == group {
+			void = append(void, t)
+		}
+		return true
+	})
+	for _, t := range void {
 		ac.schedule.Delete(tokenTimer(t))
 		ac.deleteToken(string(t.GetHash()))
 	}

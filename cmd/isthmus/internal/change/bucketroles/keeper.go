@@ -120,6 +120,13 @@ func (k *Keeper) unfinished(c *cluster, before map[string]*holdings) (groups []s
 // Match makes the roles of some groups match their grants now, for a command that needs them before it ends. Its errors are not repeated then.
 func (k *Keeper) Match(groups ...string) error { return k.match(groups, false) }
 
+// Again has some groups matched once more after the command, because it has taken roles from them since their last match.
+func (k *Keeper) Again(groups ...string) {
+	for _, group := range groups {
+		delete(k.matched, group)
+	}
+}
+
 // maxRounds ends a command whose groups somebody else keeps changing.
 const maxRounds = 5
 

@@ -54,6 +54,9 @@ func (p *Plan) createWorkersRoles(o *cli.Operator) error {
 	home, _ := p.after[id{shareKind, topic.DefaultShare}].(*share)
 	var groups []string
 	for _, g := range p.withRoles {
+		if g.Share == controlpb.AllShares && p.after[roleID(topic.DefaultShare, g.Group, g.Access)] != nil {
+			continue // the cluster shows that it uses roles, and a share without one may be meant so
+		}
 		for _, s := range allOf[*share](p.after) {
 			isBeside := home != nil && s.Bucket == home.Bucket && !slices.Contains(g.Except, s.Name)
 			isCovered := g.Share == s.Name || (g.Share == controlpb.AllShares && isBeside)
@@ -83,6 +86,7 @@ func runLate(ctx context.Context, o *cli.Operator, now world, late []*Change, do
 	if err := bucketroles.Of(o).Match(groups...); err != nil {
 		return err
 	}
+	bucketroles.Of(o).Again(groups...)
 	return newScript(now, now, late[first:]).run(ctx, o, done)
 }
 

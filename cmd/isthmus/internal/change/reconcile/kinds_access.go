@@ -107,6 +107,11 @@ func (x *grant) complete(p *Plan, old object) error {
 		return nil
 	}
 	if sameUse(was, x) {
+		for _, g := range p.cluster.Grants {
+			if g.CopyOf == x.Name && slices.Contains(x.Except, g.Share) && slices.Contains(was.Except, g.Share) && !grants.HasEnded(g) {
+				p.warn(x.Faultf("except", "a review has only shortened grant %s: isthmus grant delete %[1]s ends it now", g.Name))
+			}
+		}
 		x.Except = bindings.SortedNames(slices.Concat(x.Except, was.Except))
 	}
 	approved := p.cluster.Files.GetGrantOrigins()[x.Name] != "" && sameUse(was, x) &&

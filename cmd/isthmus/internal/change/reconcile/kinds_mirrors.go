@@ -164,7 +164,7 @@ func (x *topicObject) putMirror(s *script) {
 	from := x.Mirror.Origin()
 	create := &controlpb.CreateMirror{Topic: x.Name, Share: x.Share, Kafka: from.GetKafka(), Source: from.GetTopic(), Settings: x.Mirror.Settings(), Seen: x.seen}
 	if partner, named := strings.CutPrefix(x.Name, from.GetTopic()+"-for-"); named && x.Mirror.Inside() { // as an export has it
-		create.ForPartner = s.hasGrantIn(partner, x.Share)
+		create.ForPartner = partner != create.GetSettings().GetGroup() && s.hasGrantIn(partner, x.Share)
 	}
 	if x.seen == nil && !x.Mirror.Inside() { // only the copy of the state gets this
 		create.Seen = &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{Name: from.GetTopic(), Config: x.Overrides, Partitions: []*mirrorpb.SourcePartition{{}}}}}

@@ -47,8 +47,8 @@ A guest's old passwords work again, and plain servers need new codes. Until then
 With --topic or --share, the group keeps its other topics. revoke deletes only those grants, permanently deletes the group's own mirrors
 of them, and closes the roles that no grant needs. isthmus invite create adds a topic again.
 
-With --access, the group keeps its other kinds of access. Without --topic and --share, that deletes those grants in all shares, and takes
-the role from the group's bindings. --undo then restores only what Terraform gives.
+With --access, the group keeps its other kinds of access. Without --topic and --share, that deletes those grants in all shares, and closes
+their roles. --undo then restores only what Terraform gives.
 
 It needs admin rights or, with --topic and --share, share ownership. To close roles, it needs AWS credentials with iam:GetRole, iam:PutRolePolicy
 and iam:DeleteRolePolicy in the bucket's account.`,
