@@ -82,7 +82,10 @@ func (o *restoreOperator) act() {
 		o.ask(resumption(groupName), func(state.Result) { o.r.w.saw("resumed after a restore") })
 	case o.revoked && !slices.Contains(waiting, restorePartner):
 		o.revoked = false
-		o.ask(shareGrant(restorePartner, controlpb.RoleFetch), func(state.Result) {})
+		undo := &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: restorePartner}} // a revoked group gets no grant
+		o.ask(accessChange(&controlpb.WallChange{Change: undo}), func(state.Result) {
+			o.ask(shareGrant(restorePartner, controlpb.RoleFetch), func(state.Result) {})
+		})
 	default:
 		if o.revoked {
 			o.r.w.saw("revocation undone by a restore")
