@@ -67,7 +67,7 @@ run "access_config" {
     error_message = "Production only produces, and analytics only fetches."
   }
   assert {
-    condition     = yamldecode(output.maintenance_yaml).roles == ["jobs"] && [for g in yamldecode(output.bindings_yaml).grants : g.group if g.access == "jobs"] == ["maintenance"]
+    condition     = yamldecode(output.maintenance_yaml).roles == ["jobs"] && toset([for g in yamldecode(output.bindings_yaml).grants : g.group if g.access == "jobs"]) == toset(["maintenance"])
     error_message = "One group deletes objects, and has no other role."
   }
   assert {

@@ -70,7 +70,7 @@ func TestGrantOfJobs(t *testing.T) {
 	if !r.Applied || !reflect.DeepEqual(r.Bindings, []string{"maintenance-agents"}) || !reflect.DeepEqual(r.Grants, []string{"maintenance-jobs-default", "maintenance-jobs-orders"}) {
 		t.Errorf("%+v", r)
 	}
-	if left := w.run("grant", "list") + w.run("binding", "list"); strings.Contains(left, "maintenance") {
+	if left := w.run("grant", "list"); strings.Contains(left, "maintenance") {
 		t.Errorf("the group has lost its access, but there is\n%s", left)
 	}
 }

@@ -113,19 +113,16 @@ func startAccounts(d *desk, starts string) *process {
 
 var invitationText = regexp.MustCompile(`isthmusinvite1\.[\w.-]+`)
 
-// inviteAfterTheEnd invites a revoked group, which opens its role. If the cluster has lost sight of the role, joining names the command for that.
+// inviteAfterTheEnd invites a revoked group, which opens its role, also if the cluster has lost sight of it.
 func inviteAfterTheEnd(d *desk) {
-	const opens, invite = "share role --group analytics", "invite create analytics --account analytics --topic orders --yes"
+	const invite = "invite create analytics --account analytics --topic orders --yes"
 	guest := d.playing("analytics")
 	guest.runs("join --yes " + invitationText.FindString(d.runs(invite)))
 	guest.runs("consume orders", "order 1")
 	d.runs("revoke analytics")
 	d.runs("share alter default --remove-role analytics/fetch")
 	line := invitationText.FindString(d.runs(invite))
-	guest.types("", "join --yes "+line, 1, "the owner runs: ISTHMUS_PLAY=shop isthmus "+opens)
-	d.runs("invite describe analytics-fetch-default", opens)
 	d.types("", "share role --group analytcs", 1, "did you mean analytics?")
-	d.runs(opens)
 	guest.runs("join --yes " + line)
 	guest.runs("consume orders", "order 1")
 }

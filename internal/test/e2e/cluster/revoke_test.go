@@ -89,7 +89,7 @@ func TestALeftoverRoleReadsNoMirror(t *testing.T) {
 			t.Errorf("%s counts a group without a grant for the mirror:\n%s", line, said)
 		}
 	}
-	shop.runs("invite create acme --account acme --topic orders --yes")
+	shop.runs("invite create acme --account acme --topic orders --widen-filters --yes")
 	for _, line := range []string{"access orders", "access review --share default", "status"} {
 		if said := shop.runs(line); strings.Contains(said, "bypass") {
 			t.Errorf("%s:\n%s", line, said)
@@ -152,7 +152,8 @@ func TestJoinChecksEveryRole(t *testing.T) {
 	shop.runs("share alter default --role acme/produce=arn:aws:iam::111111111111:role/none")
 	acme.types("", join, 1, "role none doesn't exist")
 	shop.runs("share alter default --remove-role acme/produce")
-	acme.runs(join, "has yet to create a role for acme to write to default", "share role --group acme", "!lets you in")
+	acme.runs(join, "has yet to create a role for acme to write to default", "share role --group acme")
+	acme.lacks("", join, "lets you in")
 }
 
 func TestRevokePromisesNothingThatItCannotDo(t *testing.T) {

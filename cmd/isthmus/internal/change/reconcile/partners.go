@@ -155,7 +155,12 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 		byGroup[x.group].wish.Put = append(byGroup[x.group].wish.Put, t)
 	}
 	for _, g := range p.groupsWithoutLogin() {
-		if k.view.Accounts[g.Name].ID == "" { // only at first, so that a pipeline doesn't replace a binding or invitation that was deleted
+		// Only at first, so that a pipeline doesn't replace a binding or invitation that was deleted.
+		getsFirstGrant := len(k.terms[g.Name].Topics) == 0 && slices.ContainsFunc(p.named, func(c *Change) bool {
+			x, isGrant := c.wanted.(*grant)
+			return isGrant && x.Group == g.Name && c.Action == Create
+		})
+		if k.view.Accounts[g.Name].ID == "" || getsFirstGrant {
 			wish := planner.Wish{Group: g.Name, Account: client.Account(*g.Account), Invite: true, Route: planner.Route(k.planner.O, nil)}
 			all = append(all, &Partner{entry: g, wish: wish})
 		}

@@ -76,7 +76,7 @@ func ParseAccess(typed string) string { return cli.ParseRole(typed) }
 // AccessFlag parses the value of --access, which must be one of some. Those include fetch and produce.
 func AccessFlag(typed string, allowed []string) (string, error) {
 	access := ParseAccess(typed)
-	if access == controlpb.RoleMirror {
+	if access == controlpb.RoleMirror && !slices.Contains(allowed, access) {
 		return "", usage.Error{Err: errors.New("--access mirror: that role of agents uses the access read at a source, and write at its mirror (isthmus mirror create gives both)")}
 	}
 	if err := cli.CheckOneOf(append([]string{"read", "write"}, allowed...), access); err != nil {
