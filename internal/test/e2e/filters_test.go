@@ -58,6 +58,7 @@ func TestI17NoSecretLeavesItsShare(t *testing.T) {
 			"--group", "export", "--jobs-group", "maintenance", "--yes", "--wait", "0s",
 			"--where", "tenant=acme", "--keep", "id,items.sku,@header.traceparent", "--hash", "@key,customer"))
 	}
+	c.isthmus("grant", "delete", "trusted-analytics-fetch") // it is for the sources
 	c.isthmus("grant", "create", "--group", "analytics", "--access", "fetch", "--share", "for-acme")
 	for topic, w := range want {
 		eventually.Succeeds(t, "the mirror of "+topic+" has caught up", func() error {

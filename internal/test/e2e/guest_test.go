@@ -162,6 +162,7 @@ func (g *hostedGuest) startOwner(t *testing.T) {
 	for _, access := range []string{"produce", "fetch", "jobs"} {
 		g.operate("grant create --group shop --share shop --yes --access " + access)
 	}
+	g.operate("grant create --group shop --share * --yes --access jobs")
 	c.prod = []*agent{c.startAgent("shop", "produce,fetch,mirror,jobs")}
 	ready(t, "the owner's agent", c.prod[0].http)
 	g.operate("schema add invoices " + savedAs(t, "invoice.avsc", invoiceSchema))

@@ -109,11 +109,16 @@ func (k *Keeper) mayAct(account string) error {
 		return nil
 	}
 	have, err := k.account()
-	if err == nil && have != account {
-		err = fmt.Errorf("it belongs in account %s, but your credentials are of %s (set AWS_PROFILE)", account, have)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUnknownCaller, err)
 	}
-	return err
+	if have != account {
+		return fmt.Errorf("it belongs in account %s, but your credentials are of %s (set AWS_PROFILE)", account, have)
+	}
+	return nil
 }
+
+var errUnknownCaller = errors.New("your AWS account is unknown")
 
 // change closes or opens a role.
 func (k *Keeper) change(c *cluster, u Use, open bool) error {
@@ -128,7 +133,8 @@ func (k *Keeper) change(c *cluster, u Use, open bool) error {
 		return fmt.Errorf("isthmus changes only roles of AWS. Run this, and then isthmus share alter %s --remove-role %s/%s: %s",
 			u.Share, u.Group, u.Access, cloudsetup.CloseCommand(c.shares[u.Share].Bucket, arn))
 	}
-	if err := k.mayAct(account); err != nil {
+	// Other servers than AWS, such as Ceph, don't say who calls.
+	if err := k.mayAct(account); err != nil && !(k.Flags.IAMEndpoint != "" && errors.Is(err, errUnknownCaller)) {
 		return err
 	}
 	var marks []client.ClosedRole

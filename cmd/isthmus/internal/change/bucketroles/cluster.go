@@ -200,6 +200,7 @@ type task struct {
 	Use
 	flags *setup.Flags // nil: it is no part of the command's plan
 
+	wasRevoked      bool
 	put, open, shut bool
 	trustsOthers    bool  // the group's identities have changed. People may have chosen whom the role trusts, so it isn't rewritten unasked
 	optional        bool  // a failure to open or close it is only a note
@@ -229,7 +230,8 @@ func (c *cluster) decide(t *task, was, now *holdings, repairs bool) bool {
 		t.optional = !repairs && !isTable && !(planned && readsRecords)
 		return t.shut || t.put
 	}
-	t.open, t.optional = closed || (repairs && strings.HasPrefix(role.ARN, "arn:")), !closed
+	mayBeClosed := (repairs || t.wasRevoked) && strings.HasPrefix(role.ARN, "arn:")
+	t.open, t.optional = closed || mayBeClosed, !closed && !t.wasRevoked
 	switch owned := c.terraforms[t.Use]; {
 	case planned && (isGiven || len(t.flags.Principals) > 0 || t.flags.Repair):
 		t.put = true

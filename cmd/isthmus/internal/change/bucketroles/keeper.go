@@ -43,6 +43,7 @@ type Keeper struct {
 	repairs func(Use) bool // the only roles to look at, without trusting what the cluster says about them; nil: an ordinary command
 	account func() (string, error)
 	told    map[string]bool
+	reopens string // the group whose roles a revocation has closed, even if the cluster has no note of that
 	servers string // the group that the command admits servers to
 }
 
@@ -120,6 +121,12 @@ func (k *Keeper) unfinished(c *cluster, before map[string]*holdings) (groups []s
 // Match makes the roles of some groups match their grants now, for a command that needs them before it ends. Its errors are not repeated then.
 func (k *Keeper) Match(groups ...string) error { return k.match(groups, false) }
 
+// Reopen is Match for a group that gets its access back. It also opens the roles that the cluster doesn't know to be closed.
+func (k *Keeper) Reopen(group string) error {
+	k.reopens = group
+	return k.Match(group)
+}
+
 // Again has some groups matched once more after the command, because it has taken roles from them since their last match.
 func (k *Keeper) Again(groups ...string) {
 	for _, group := range groups {
@@ -177,7 +184,7 @@ func (k *Keeper) decide(c *cluster, before map[string]*holdings, groups []string
 			was = holdingsOf(before, group)
 		}
 		for _, u := range now.uses() {
-			t := task{Use: u, flags: k.planned[u]}
+			t := task{Use: u, flags: k.planned[u], wasRevoked: group == k.reopens}
 			delete(k.planned, u)
 			untouched := again && t.flags == nil && slices.Equal(was.grants[u], now.grants[u]) && slices.Equal(was.agents, now.agents)
 			if untouched || (k.repairs != nil && !k.repairs(u)) || !c.decide(&t, was, now, k.repairs != nil) {

@@ -126,7 +126,7 @@ func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.Wal
 		}
 	}
 	refusals, err := o.Client.PutAll(ctx, bindings)
-	faults = append(append(faults, refusals...), err, dropNewCopies(ctx, o, taken), reconcile.Relabel(ctx, o.Client, restored), bucketroles.Of(o).Match(taken.Group))
+	faults = append(append(faults, refusals...), err, dropNewCopies(ctx, o, taken), reconcile.Relabel(ctx, o.Client, restored), bucketroles.Of(o).Reopen(taken.Group))
 	if err := errors.Join(faults...); err != nil {
 		return r, away, err
 	}
