@@ -102,7 +102,11 @@ func (c *Cluster) addFilters(ctx context.Context, mirrors int) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	commands := [][]string{{"topic", "create", "orders", "--partitions", "4"}}
+	commands := [][]string{
+		{"topic", "create", "orders", "--partitions", "4"},
+		{"grant", "delete", "trusted-analytics-fetch"}, // a group with a filter may not read the source
+		{"grant", "create", "--group", "maintenance", "--access", "jobs", "--share", "*"},
+	}
 	for tenant := range mirrors {
 		share := fmt.Sprint("for-", tenant)
 		commands = append(commands, []string{

@@ -237,7 +237,7 @@ func startBusyCluster(t *testing.T) (*cluster, []prometheus.Target) {
 	c.isthmus("group", "create", "maintenance", "--agents", "1") // a budget that is used up
 	c.isthmus("grant", "create", "--group", "prod", "--access", "produce")
 	c.isthmus("grant", "create", "--group", "analytics", "--access", "fetch", "--until", time.Now().Add(48*time.Hour).Format(time.RFC3339))
-	c.isthmus("grant", "create", "--group", "maintenance", "--access", "jobs")
+	c.isthmus("grant", "create", "--group", "maintenance", "--access", "jobs", "--share", "*")
 	c.prod = []*agent{c.startAgent("prod", "produce", "--listener", "name=secure,logins=scram,address="+freeport.Of(t))}
 	c.analytics = []*agent{c.startAgent("analytics", "fetch"), c.startAgent("analytics", "fetch")}
 	targets := []prometheus.Target{{Name: "control", Address: c.controlHTTP}}
