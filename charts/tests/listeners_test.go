@@ -14,7 +14,8 @@ func TestListenersTakeTheirOwnValues(t *testing.T) {
 	w := workloads[slices.IndexFunc(workloads, func(w render.Object) bool { return w.Name() == "acme-agent-batch" })]
 	for name, want := range map[string]string{
 		"kafka-logins": "scram,plain", "tls-cert": "/etc/isthmus/tls/tls.crt", "insecure": "true",
-		"listener": "name=mesh,address=:9096,advertise=[$(HOST_IP)]:30096,name=partners,address=:9095,advertise=$(POD_NAME).partners.example.com:9095," +
+		"listener": "name=mesh,address=:9096,advertise=[$(HOST_IP)]:30096,logins=none," +
+			"name=partners,address=:9095,advertise=$(POD_NAME).partners.example.com:9095," +
 			"logins=certificate,tls-cert=/etc/isthmus/tls-partners/tls.crt,tls-key=/etc/isthmus/tls-partners/tls.key",
 	} {
 		if got := option(w, name); got != want {
