@@ -59,9 +59,8 @@ func (w *watch) Watch(ctx context.Context, work func(context.Context) error) err
 }
 
 func (w *watch) matchRoles() error {
-	interrupted := w.o.Life.Err() != nil
-	if w.keepsRoles || interrupted || errors.Is(w.unread, client.ErrDenied) { // who may not see grants can't change any
-		return nil
+	if w.keepsRoles || w.o.Life.Err() != nil || errors.Is(w.unread, client.ErrDenied) {
+		return nil //nolint:nilerr // an interrupted command does no more, and who may not see grants can't change any
 	}
 	var unknown error
 	if w.unread != nil {
