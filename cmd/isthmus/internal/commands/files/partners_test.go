@@ -236,8 +236,17 @@ func TestAPartnerWithPlainEntriesIsInvitedOnce(t *testing.T) {
 		t.Errorf("the rebuilt cluster has\n%s\nwant\n%s", got, exported)
 	}
 
+	// An account is invited with its first grants, also if the cluster knew it before.
+	const known = "groups: [{name: acme, account: {cloud: aws, id: '444444444444'}}]\n"
 	c = startShop(t)
-	c.says("apply" + c.with("groups: [{name: acme, account: {cloud: aws, id: '444444444444'}}]\n"))
+	c.says("apply" + c.with(known))
+	c.says("apply -f "+c.file("all.yaml", exported), "The invitation code for acme:")
+
+	c = startShop(t)
+	c.says("apply" + c.with(known))
+	c.byHand(func(ctx context.Context, o *cli.Operator) error {
+		return o.Client.PutGrant(ctx, client.AccessGrant{Name: "earlier", Group: "acme", Share: "default", Access: "produce", Topic: "refunds"})
+	})
 	c.says("apply -f "+c.file("all.yaml", exported), "!isthmus join", "isthmus invite create acme --account 444444444444")
 }
 
