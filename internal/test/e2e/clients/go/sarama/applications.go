@@ -26,7 +26,7 @@ func keepProducing(ctx context.Context, a talk.Application) error {
 		config.Producer.Retry.Max = 10 // as the manual says for idempotence
 	}
 	if os.Getenv("ISTHMUS_BUSY_MACHINE") != "" {
-		config.Producer.Retry.Max = 10 // as the manual says for agents that are short of processor time
+		config.Producer.Retry.Max = 100 // ten retries last a second, and agents that are short of processor time can disagree for longer
 	}
 	producer, err := sarama.NewAsyncProducer(a.Bootstrap, config)
 	if err != nil {
