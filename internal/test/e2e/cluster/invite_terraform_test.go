@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"log/slog"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -14,13 +15,35 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/segment/canary"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
+
+// stores puts a share into the cluster without the checks of commands, as an earlier version may have.
+func (w *sharingAccount) stores(s client.Share) {
+	route, admin := strings.Fields(w.route), filepath.Join(w.admin.dir, "admin", "admin")
+	l := login.Default()
+	l.Addresses, l.CA, l.Cert, l.Key = route[1:2], route[3], admin+".crt", admin+".key"
+	config, err := l.Client("", "", nil)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	c, err := client.Dial(config, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer c.Close()
+	if err := c.PutShare(w.t.Context(), s); err != nil {
+		w.t.Fatal(err)
+	}
+}
 
 // terraformModule is a module in a state of Terraform.
 type terraformModule struct {
@@ -127,8 +150,11 @@ func TestInvitationsToTheBucketOfTheExample(t *testing.T) {
 		}
 	}
 	w.admin.types("", "share alter other --region us-east-1", 2, "the key is in "+region)
-	w.admin.types("shares:\n- {name: other, bucket: 's3://other', region: us-east-1, kms_key: '"+key+"'}\n", "apply -f -", 0)
+	elsewhere := "shares:\n- {name: other, bucket: 's3://other', region: us-east-1, kms_key: '" + key + "', account: '" + partner + "'}\n"
+	w.admin.types(elsewhere, "apply -f -", 1, "the key is in "+region)
+	w.stores(client.Share{Name: "other", Bucket: "s3://other", Region: "us-east-1", KMSKey: key})
 	w.admin.runs("share alter other --account " + lab) // a key that is stored already stops no other change
+	w.admin.types(elsewhere, "apply -f -", 0)
 	w.admin.runs("share delete other")
 	w.connectOwner()
 	trusting(w.owner)

@@ -42,8 +42,12 @@ func (x *share) complete(p *Plan, old object) error {
 	return nil
 }
 
-func (x *share) check(*Plan, *Change) error {
-	return x.Fault("", cmp.Or(shares.Check(x.Share.Share()), shares.CheckKey(x.Share.Share())))
+func (x *share) check(_ *Plan, c *Change) error {
+	err := shares.Check(x.Share.Share())
+	if was, exists := c.old.(*share); !exists || was.Bucket != x.Bucket || was.Region != x.Region || was.KMSKey != x.KMSKey {
+		err = cmp.Or(err, shares.CheckKey(x.Share.Share()))
+	}
+	return x.Fault("", err)
 }
 
 func (x *share) put(s *script) { s.share(x.Name) }
