@@ -122,6 +122,8 @@ type agent struct {
 
 // cluster is a control plane and the agents of two groups. Each is its own process.
 type cluster struct {
+	operatorEnv []string // of commands
+
 	t                *testing.T
 	bin, dir, bucket string
 	env              []string
@@ -204,7 +206,8 @@ func (c *cluster) isthmus(args ...string) string {
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.bin, append(args, "--control", c.address)...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	// A command that sets roles must not reach the real AWS.
+	cmd.Env, cmd.Stdout, cmd.Stderr = slices.Concat([]string{"AWS_ENDPOINT_URL=http://127.0.0.1:1"}, os.Environ(), c.operatorEnv), &stdout, &stderr
 	if err := cmd.Run(); err != nil {
 		c.t.Fatalf("isthmus %s: %v\n%s%s", strings.Join(args, " "), err, stdout.String(), stderr.String())
 	}

@@ -98,6 +98,8 @@ func startLake(t *testing.T) *lake {
 		}},
 		policy.Document{Version: policy.Version, Statement: []policy.Statement{{Effect: "Allow", Action: policy.Strings{"s3:*"}, Resource: policy.Strings{"*"}}}})
 	c.isthmus("share", "alter", "default", "--role", "analytics/table="+role)
+	_, _, admin := user("admin", "*", "*") // closes that role when its grant goes
+	c.operatorEnv = append(admin, "AWS_ENDPOINT_URL="+aws.URL)
 	_, _, env := user("catalog", "sts:AssumeRole", role)
 	key, secret, _ := user("athena", "s3:GetObject", "arn:aws:s3:::streams/cluster/*/tables/default/shop.*")
 	l.glue = startEngine(t, dialects[0], fmt.Sprintf(`from pyiceberg.catalog import load_catalog
