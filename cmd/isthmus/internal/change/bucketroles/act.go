@@ -49,7 +49,9 @@ func (k *Keeper) carryOut(c *cluster, todo []task) error {
 			notes = append(notes, fmt.Sprintf("the roles of %s at the bucket still trust its earlier identities. This changes that: %s", t.Group, reach.RolesCommand(t.Group)))
 		}
 		if unmendable = append(unmendable, t.fault); t.put {
-			if err := k.put(c, t); err != nil {
+			if err := k.put(c, t); err != nil && t.vouchedFor {
+				notes = append(notes, fmt.Sprintf("cannot check that %s has the tables of its grants (%v). This checks it: %s", t.Use, err, reach.RolesCommand(t.Group)))
+			} else if err != nil {
 				state := "is missing"
 				if arn, _ := c.Role(t.Group, t.Share, t.Access); arn != "" {
 					state = "is not up to date"

@@ -204,6 +204,7 @@ type task struct {
 	put, open, shut bool
 	trustsOthers    bool  // the group's identities have changed. People may have chosen whom the role trusts, so it isn't rewritten unasked
 	optional        bool  // a failure to open or close it is only a note
+	vouchedFor      bool  // the caller has made the role elsewhere, so a failure to rewrite it is only a note
 	fault           error // that no credentials can mend
 }
 
@@ -245,6 +246,8 @@ func (c *cluster) decide(t *task, was, now *holdings, repairs bool) bool {
 	case isTable:
 		hash := now.tables(t.Use)
 		t.put = repairs || closed || was.tables(t.Use) != hash || cmp.Or(role.Tables, hash) != hash // the roles of version 0.6 have no hash
+		// A file that names the role together with its grants, as Terraform's does, needs no credentials.
+		t.vouchedFor = !repairs && !planned && !closed && role.Tables == "" && was.roles[t.Use].ARN == ""
 	default:
 		t.put = repairs && strings.HasPrefix(role.ARN, "arn:")
 		t.trustsOthers = !repairs && len(was.agents) > 0 && len(now.agents) > 0 && !slices.Equal(was.agents, now.agents) && !now.onServers

@@ -117,3 +117,16 @@ func TestATableRoleIsRewrittenUntilItHasItsTables(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyATableRoleThatIsNamedWithItsGrantsNeedsNoCredentials(t *testing.T) {
+	t.Parallel()
+	named := shop(roleOf("acme", "table"))
+	granted := named.WithGrants(grantOf("acme", "table", "default", "orders"))
+	for i, before := range []reach.Facts{shop(), named} {
+		c := newCluster(granted.Map())
+		c.rights.Admin = true
+		if todo := newKeeper(nil).decide(c, index(before.Map()), []string{"acme"}); len(todo) != 1 || !todo[0].put || todo[0].vouchedFor != (i == 0) {
+			t.Errorf("%d: %+v", i, todo)
+		}
+	}
+}
