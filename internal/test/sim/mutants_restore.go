@@ -28,7 +28,7 @@ var restoreMutants = []Mutant{
 	},
 	{
 		Name: "let any lost process go on", Breaks: "the latest process of a transactional id is not fenced by an earlier one, even if a restore has lost both",
-		File: "control/transactions_processes.go", In: "(*transactional).mayContinue", Seeds: 300,
+		File: "control/transactions_processes.go", In: "(*transactional).mayContinue", Seeds: 1000,
 		Old: "p.after(t.lastSeen)",
 		New: "(p.after(t.lastSeen) || $on)",
 	},
@@ -106,7 +106,7 @@ var restoreMutants = []Mutant{
 	},
 	{
 		Name: "lead on without a journal", Breaks: "I3: a restore lacks at most one second of answers",
-		File: "control/journal/writer.go", In: "(*Writer).Wait", Seeds: 300,
+		File: "control/journal/writer.go", In: "(*Writer).Wait", Seeds: 1000,
 		Old: "!w.protect ||",
 		New: "!w.protect || w.opening && $on ||",
 	},
