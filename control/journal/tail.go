@@ -38,6 +38,10 @@ type Tail struct {
 	entries []waiting
 	bytes   int
 	hurry   bool // somebody waits for everything to be stored
+
+	// inherited is the last entry from before this leader. An asynchronous leader may have answered those, so a synchronous part that ended
+	// among them would make a restore believe that nothing is missing.
+	inherited uint64
 }
 
 type waiting struct {
@@ -101,7 +105,7 @@ func (t *Tail) Part() *Part {
 	p := &Part{First: t.next, Sync: t.policy.Sync}
 	for size := 0; len(p.Entries) < len(t.entries); {
 		e := t.entries[len(p.Entries)].Entry
-		if size += len(e.Data); size > t.policy.PartBytes && len(p.Entries) > 0 {
+		if size += len(e.Data); size > t.policy.PartBytes && len(p.Entries) > 0 && (!p.Sync || e.Index > t.inherited) {
 			break
 		}
 		p.Entries = append(p.Entries, e)

@@ -69,6 +69,7 @@ func (w *Writer) Open(next uint64, usable, protect bool, missing []Entry) {
 	}
 	for _, e := range missing {
 		w.tail.Add(now, e)
+		w.tail.inherited = e.Index
 	}
 	for _, e := range early {
 		if e.Index >= next {

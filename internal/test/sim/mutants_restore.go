@@ -105,6 +105,11 @@ var restoreMutants = []Mutant{
 		New: "range map[bool][]Entry{false: missing}[$on]",
 	},
 	{
+		Name: "divide the entries of an earlier leader", Breaks: "I22: a synchronous part has all that an asynchronous leader has answered",
+		File: "control/journal/tail.go", In: "(*Tail).Part", Seeds: 1000,
+		Old: "e.Index > t.inherited", New: "e.Index > t.inherited || $on",
+	},
+	{
 		Name: "lead on without a journal", Breaks: "I3: a restore lacks at most one second of answers",
 		File: "control/journal/writer.go", In: "(*Writer).Wait", Seeds: 1000,
 		Old: "!w.protect ||",

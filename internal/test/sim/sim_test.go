@@ -103,6 +103,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		"a session outlives eight of other consumers": {Seeds: 1, First: 14957033197},
 		"old copies of a commit are rejected":         {Seeds: 1, First: 7025352129},
 		"a node joins while the journal stalls":       {Seeds: 1, First: 2890, Scenario: runElection},
+		"a synchronous leader follows another kind":   {Seeds: 1, First: 596, Scenario: runRestores},
 	} {
 		t.Run(what, func(t *testing.T) { check(t, s) })
 	}
