@@ -1,7 +1,7 @@
 # The isthmus binary and nothing else: no shell, no package manager, not root.
 #   docker build -t isthmus .
 # "make package" builds the same image without Docker, from the same list of files.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -35,7 +35,7 @@ install() {
   stamp="$FAKE_GCS_SERVER $AZURITE $(node --version 2>/dev/null || true)"
   lock "$home"
   [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || return 0
-  command -v npm >/dev/null || scripts/apt.sh nodejs npm
+  command -v npm >/dev/null || die "install Node.js 26, which Azurite needs"
   GOBIN=$home retry scripts/go-quick.sh install "github.com/fsouza/fake-gcs-server@$FAKE_GCS_SERVER" >&2 || die "could not install fake-gcs-server"
   retry npm install --silent --no-audit --no-fund --prefix "$home" "azurite@$AZURITE" >&2 || die "could not install azurite"
   echo "$FAKE_GCS_SERVER $AZURITE $(node --version)" > "$home/stamp"

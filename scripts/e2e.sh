@@ -31,7 +31,7 @@ install() {
   installing[$1]=$!
 }
 
-scripts/apt.sh bash-completion fish zsh rsyslog rsyslog-kafka kcat nftables iproute2 chromium maven openjdk-17-jdk-headless
+scripts/apt.sh bash-completion fish zsh rsyslog rsyslog-kafka kcat nftables iproute2 chromium
 for script in scripts/clients/*.sh; do
   name=$(basename "$script" .sh)
   [[ " $ISTHMUS_E2E_ON_DEMAND " == *" $name "* ]] || install "$name" "$script"

@@ -11,7 +11,7 @@ PATH=$linters/bin:$PATH actionlint
 home=$cache/tools/python
 lock "$home"
 python3 -c 'import ensurepip, venv' 2>/dev/null || scripts/apt.sh python3 python3-venv
-command -v npx >/dev/null || scripts/apt.sh nodejs npm
+command -v npx >/dev/null || { echo "lint-other.sh: install Node.js 26" >&2; exit 1; }
 [ -x "$home/bin/pip" ] || python3 -m venv "$home"
 "$home/bin/python" -m pip install --quiet --disable-pip-version-check --only-binary :all: ruff==0.17.8 mypy==2.5.0 confluent-kafka==2.16.1
 git ls-files '*.py' | xargs "$home/bin/python" -m ruff check --no-cache --select E4,E7,E9,F

@@ -15,7 +15,7 @@ wanted=$*
 installed() { [ "$(cat "$folder/artifacts" 2>/dev/null)" = "$wanted" ]; }
 if installed; then exit 0; fi
 
-{ command -v mvn && command -v javac; } >/dev/null || "$(dirname "$0")/apt.sh" maven openjdk-17-jdk-headless
+{ command -v mvn && javac --release 25 --version; } >/dev/null 2>&1 || { echo "maven.sh: install Java 25 and Maven, which this needs for: $*" >&2; exit 1; }
 plugin=org.apache.maven.plugins:maven-dependency-plugin:3.8.1
 build=$folder.build
 lock "$cache/clients"

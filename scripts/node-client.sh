@@ -10,7 +10,7 @@ sources=internal/test/e2e/clients/node
 
 home=$cache/clients/$name
 lock "$home"
-command -v npm >/dev/null || scripts/apt.sh nodejs npm
+command -v npm >/dev/null || { echo "node-client.sh: install Node.js 26, which $name needs" >&2; exit 1; }
 stamp="$(node --version) $(cat "$sources/conversation.mjs" "$sources/$name"/* scripts/node-client.sh | sha256sum)"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 . scripts/cache.sh
 
 [ "$(id -u)" = 0 ] || { echo "rehearsal.sh: network namespaces need root: run this as root" >&2; exit 1; }
-scripts/apt.sh nftables iproute2 procps curl maven openjdk-17-jdk-headless
+scripts/apt.sh nftables iproute2 procps curl
 for client in flink python-serializers; do "scripts/clients/$client.sh"; done
 scripts/tools.sh package
 terraform=$(scripts/terraform.sh install)

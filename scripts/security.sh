@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 [ "$(id -u)" = 0 ] || { echo "security.sh: network namespaces need root: run this as root" >&2; exit 1; }
-scripts/apt.sh nftables iproute2 ceph-mon ceph-osd ceph-common radosgw openssl curl rsyslog rsyslog-kafka maven openjdk-17-jdk-headless
+scripts/apt.sh nftables iproute2 ceph-mon ceph-osd ceph-common radosgw openssl curl rsyslog rsyslog-kafka
 for client in java flink python-serializers node-serializers; do "scripts/clients/$client.sh"; done
 [ "${1:-}" != -install ] || exit 0
 

@@ -9,9 +9,9 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/cache.sh
 
-GOLANGCI_LINT=v2.15.0
-DEADCODE=v0.52.0
-BUF=1.75.0
+GOLANGCI_LINT=v2.16.0
+DEADCODE=v0.54.0
+BUF=1.76.0
 PROTOC_GEN_GO=v1.36.12
 PROTOC_GEN_GO_GRPC=v1.6.2
 

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init # the tests create namespaces, and wait for killed processes to vanish
       volumes:
         - /usr/local/lib/android:/unused/android

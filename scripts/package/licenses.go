@@ -12,8 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/google/licensecheck"
 )
 
 // A module is one whose code is in the program.
@@ -108,17 +106,41 @@ func (m *module) read(root, dir string) error {
 	return nil
 }
 
+// allowed has the licences that the program may contain, each with words that only its text has, in lower case and without punctuation.
+var allowed = map[string]string{
+	"Apache-2.0":   "apache license version 2 0",
+	"BSD-2-Clause": "redistribution and use in source and binary forms with or without modification are permitted",
+	"BSD-3-Clause": "endorse or promote products derived from",
+	"CC0-1.0":      "cc0 1 0 universal",
+	"MIT":          "permission is hereby granted free of charge to any person obtaining a copy",
+	"MPL-2.0":      "mozilla public license version 2 0",
+}
+
+var (
+	word       = regexp.MustCompile(`[a-z0-9]+`)
+	noticeFile = regexp.MustCompile(`(?i)(^|/)(copyright|notice|patents)[^/]*$`) // these name no licence
+)
+
 func (m *module) identify() error {
-	for _, text := range m.texts {
-		for _, match := range licensecheck.Scan([]byte(text)).Match {
-			if !match.IsURL && !slices.Contains(m.licenses, match.ID) {
-				m.licenses = append(m.licenses, match.ID)
+	for file, text := range m.texts {
+		words := strings.Join(word.FindAllString(strings.ToLower(text), -1), " ")
+		found := map[string]bool{}
+		for id, phrase := range allowed {
+			if strings.Contains(words, phrase) {
+				found[id] = true
 			}
 		}
+		if found["BSD-3-Clause"] { // it contains the other
+			delete(found, "BSD-2-Clause")
+		}
+		if len(found) == 0 && !noticeFile.MatchString(file) {
+			return fmt.Errorf("module %s %s has an unknown licence in %s: check by hand whether the program may contain it", m.path, m.version, file)
+		}
+		m.licenses = slices.AppendSeq(m.licenses, maps.Keys(found))
 	}
 	slices.Sort(m.licenses)
-	if len(m.licenses) == 0 {
-		return fmt.Errorf("module %s %s has no licence that is known: check by hand whether the program may contain it", m.path, m.version)
+	if m.licenses = slices.Compact(m.licenses); len(m.licenses) == 0 {
+		return fmt.Errorf("module %s %s has no licence: check by hand whether the program may contain it", m.path, m.version)
 	}
 	return nil
 }

@@ -46,15 +46,11 @@ func (b build) sbom(s *stage, file string) error {
 	})
 }
 
-// license names the licences of a component, unless there are none with an SPDX identifier.
+// license names the licences of a component.
 func license(component *cdx.Component, ids []string) {
 	licenses := cdx.Licenses{}
 	for _, id := range ids {
-		if id != "GooglePatentsFile" { // licensecheck's own name for a grant that accompanies a licence
-			licenses = append(licenses, cdx.LicenseChoice{License: &cdx.License{ID: id}})
-		}
+		licenses = append(licenses, cdx.LicenseChoice{License: &cdx.License{ID: id}})
 	}
-	if len(licenses) > 0 {
-		component.Licenses = &licenses
-	}
+	component.Licenses = &licenses
 }

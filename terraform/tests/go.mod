@@ -1,10 +1,10 @@
 module github.com/isthmusdata/isthmus/terraform/tests
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/hcl/v2 v2.25.0
-	github.com/zclconf/go-cty v1.19.0
+	github.com/zclconf/go-cty v1.20.1
 )
 
 require (

@@ -82,7 +82,7 @@ func (c *control) RenewTickets(_ context.Context, all []client.Renewal) {
 	}
 }
 
-// inVirtualTime runs a test with a checker and its control plane. It uses one processor, because the race detector of Go 1.26 crashes
+// inVirtualTime runs a test with a checker and its control plane. It uses one processor, because the race detector has crashed
 // when two run timers of the same bubble at once.
 func inVirtualTime(t *testing.T, test func(*testing.T, *Checker, *control)) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))

@@ -39,7 +39,7 @@ func Program(t *testing.T, root string) string {
 		t.Fatal(err)
 	}
 
-	// With -trimpath and without cgo, as in make e2e, the libraries come from Go's build cache.
+	// With -trimpath and without cgo, as in make e2e, unchanged libraries come from Go's build cache.
 	// The program gets its name last, so that an interrupted build leaves nothing that a later test would run.
 	const script = `set -euo pipefail
 		git -C "$1" archive "$2" | tar x -C "$3"

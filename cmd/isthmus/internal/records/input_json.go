@@ -65,7 +65,7 @@ func oneLine(raw json.RawMessage) ([]byte, error) {
 	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
 		return raw, nil
 	}
-	return pretty.Ugly(raw), nil // json.Compact would check the syntax again, which takes a third of the time
+	return pretty.Ugly([]byte(raw)), nil // json.Compact would check the syntax again, which takes a third of the time
 }
 
 // jsonValues reads the values of an input one by one.
