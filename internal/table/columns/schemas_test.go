@@ -203,9 +203,9 @@ func TestShortValuesCantTakeMuchMemory(t *testing.T) {
 	for items, item := range map[string]string{
 		recordOf("Long", long, `"int"`): "\x00", `{"type":"enum","name":"Long","symbols":["` + long + `"]}`: "\x00",
 		`["int",` + recordOf(long, "n", `"int"`) + "]": "\x02\x00",
-		money(60_000, 60_000):                          "\x02\x01", `{"type":"bytes","logicalType":"big-decimal"}`: "\x0a\x02\x01\xc0\xa9\x07",
+		money(16_000, 16_000):                          "\x02\x01", `{"type":"bytes","logicalType":"big-decimal"}`: "\x0a\x02\x01\xc0\xa9\x07",
 	} {
-		expect(t, convert(t, newConverter(table.Registry, table.Classic, registryOf(t, last(items))), framed(1, before+list(10, item))), refused)
+		expect(t, convert(t, newConverter(table.Registry, table.Classic, registryOf(t, last(items))), framed(1, before+list(40, item))), refused)
 	}
 }
 

@@ -56,7 +56,7 @@ type option struct {
 	kind, preset string // its type and default, as --help shows them
 }
 
-var flagLine = regexp.MustCompile(`^ +(?:(-\w), )?(--[\w-]+)(?: ([\w]+))? {2,}(.*?)(?: \(default (.*)\))?$`)
+var flagLine = regexp.MustCompile(`^ +(?:(-\w), )?(--[\w-]+)(?:\[=true\|false\])?(?: ([\w]+))? {2,}(.*?)(?: \(default (.*)\))?$`)
 
 // help reads the help of one command, such as "isthmus topic create".
 func (p program) help(ctx context.Context, command string) (help, error) {

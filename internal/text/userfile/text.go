@@ -3,7 +3,6 @@ package userfile
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +11,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // decoder removes a byte-order mark, and converts UTF-16 that has one. All other input keeps its bytes, even if they are not UTF-8.
@@ -58,10 +59,12 @@ func Text(raw []byte) ([]byte, error) {
 	return text, nil
 }
 
-// ExplainJSON rewords a syntax error about a character beyond ASCII. Package json shows only its first byte, such as 'â' for a quote.
+// beyondASCII matches how package json reports such a character: as it is, as an escape, or only its first byte.
+var beyondASCII = lazyregexp.New(`invalid character '(\\u|\\x[89a-f]|[^[:ascii:]])`)
+
+// ExplainJSON rewords a syntax error about a character beyond ASCII, which people can't tell from the one that they meant.
 func ExplainJSON(err error) error {
-	wrong, ok := errors.AsType[*json.SyntaxError](err)
-	if !ok || !strings.ContainsFunc(wrong.Error(), func(r rune) bool { return r >= utf8.RuneSelf }) {
+	if !beyondASCII.MatchString(err.Error()) {
 		return err
 	}
 	return errors.New(`it has typographic quotes, a non-breaking or invisible space, or other text that is not between straight quotes (")`)

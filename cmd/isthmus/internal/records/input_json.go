@@ -1,13 +1,12 @@
 package records
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/tidwall/pretty"
@@ -26,7 +25,7 @@ func (i Input) jsonRecords(r io.Reader, most int) (source, error) {
 		return nil, err
 	}
 	v := &jsonValues{seen: &counted{r: r}, most: most, mayBeArray: i.isJSONFile(), instead: "for plain text, leave out --format json"}
-	v.decoder = json.NewDecoder(v.seen)
+	v.decoder = jsontext.NewDecoder(v.seen, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if i.isJSONFile() {
 		v.instead = "--format text writes each line as it is"
 	}
@@ -70,7 +69,7 @@ func oneLine(raw json.RawMessage) ([]byte, error) {
 
 // jsonValues reads the values of an input one by one.
 type jsonValues struct {
-	decoder *json.Decoder
+	decoder *jsontext.Decoder
 	seen    *counted
 	most    int
 	instead string // advice for input that is not JSON
@@ -86,8 +85,8 @@ func (v *jsonValues) next() (json.RawMessage, int64, error) {
 	if err := v.passBrackets(); err != nil {
 		return v.fault(err)
 	}
-	var raw json.RawMessage
-	if err := v.decoder.Decode(&raw); err != nil {
+	raw, err := v.decoder.ReadValue()
+	if err != nil {
 		return v.fault(err)
 	}
 	end := v.decoder.InputOffset()
@@ -96,7 +95,7 @@ func (v *jsonValues) next() (json.RawMessage, int64, error) {
 		return nil, line, fmt.Errorf("it is not JSON: more text follows a value (%s)", v.instead)
 	}
 	v.lastLine = v.seen.line(end)
-	return raw, line, nil
+	return raw.Clone(), line, nil
 }
 
 // errAfterArray refuses to guess whether several arrays are records or lists of records.
@@ -105,24 +104,21 @@ var errAfterArray = errors.New("more follows the file's array: --format text wri
 
 // passBrackets reads the beginning and the end of the array that holds the values.
 func (v *jsonValues) passBrackets() error {
-	if v.mayBeArray && v.decoder.More() { // which also skips spaces
-		first, err := bufio.NewReader(v.decoder.Buffered()).ReadByte()
-		if v.inArray = first == '['; v.inArray {
-			_, err = v.decoder.Token()
-		}
-		if err != nil {
+	if v.mayBeArray && v.decoder.PeekKind() == jsontext.KindBeginArray {
+		if _, err := v.decoder.ReadToken(); err != nil {
 			return err
 		}
+		v.inArray = true
 	}
 	v.mayBeArray = false
-	if !v.inArray || v.decoder.More() {
+	if !v.inArray || v.decoder.PeekKind() != jsontext.KindEndArray {
 		return nil
 	}
-	if _, err := v.decoder.Token(); err != nil {
+	if _, err := v.decoder.ReadToken(); err != nil {
 		return err
 	}
 	v.inArray = false
-	if _, err := v.decoder.Token(); err != nil {
+	if _, err := v.decoder.ReadToken(); err != nil {
 		return err // io.EOF, if all is well
 	}
 	return errAfterArray
@@ -130,28 +126,16 @@ func (v *jsonValues) passBrackets() error {
 
 // fault explains an error of the decoder, and finds its line.
 func (v *jsonValues) fault(err error) (json.RawMessage, int64, error) {
-	at := spaces(v.decoder.Buffered())
-	switch {
-	case errors.As(err, new(*json.SyntaxError)):
-		// The offsets of a decoder leave out what it has read as tokens, so a new one finds the position.
-		again := json.NewDecoder(v.decoder.Buffered()).Decode(new(json.RawMessage))
-		if wrong, ok := errors.AsType[*json.SyntaxError](again); ok && wrong.Error() == err.Error() {
-			at = wrong.Offset - 1
-		}
-		err = fmt.Errorf("it is not JSON: %w (%s)", userfile.ExplainJSON(err), v.instead)
-	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF) && v.inArray:
+	unread := v.decoder.UnreadBuffer()
+	at := v.decoder.InputOffset() + int64(len(unread)-len(bytes.TrimLeft(unread, ", \t\r\n")))
+	switch wrong, syntax := errors.AsType[*jsontext.SyntacticError](err); {
+	case errors.Is(err, io.ErrUnexpectedEOF):
 		err = errors.New("the input ends inside a JSON value")
+	case syntax:
+		at = max(at, wrong.ByteOffset)
+		err = fmt.Errorf("it is not JSON: %w (%s)", userfile.ExplainJSON(wrong.Err), v.instead)
 	case errors.As(err, new(tooLarge)):
 		err = tooLarge{v.most}
 	}
-	return nil, v.seen.line(v.decoder.InputOffset() + at), err
-}
-
-// spaces returns how many spaces and newlines r begins with.
-func spaces(r io.Reader) (n int64) {
-	for b := bufio.NewReader(r); ; n++ {
-		if c, err := b.ReadByte(); err != nil || !strings.ContainsRune(" \t\r\n", rune(c)) {
-			return n
-		}
-	}
+	return nil, v.seen.line(at), err
 }

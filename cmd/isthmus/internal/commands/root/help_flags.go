@@ -129,7 +129,7 @@ const usageColumn = 30
 func usages(f *pflag.FlagSet) string {
 	var b strings.Builder
 	for line := range strings.Lines(f.FlagUsages()) {
-		line = strings.TrimRight(line, " \n")
+		line = strings.Replace(strings.TrimRight(line, " \n"), "[=true|false]", "", 1) // people type a switch without a value
 		end := len(line)
 		if at := strings.Index(strings.TrimLeft(line, " "), "   "); at > 0 {
 			end = len(line) - len(strings.TrimLeft(line, " ")) + at
