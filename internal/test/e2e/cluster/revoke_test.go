@@ -56,7 +56,7 @@ func TestAnExpiredFilterStillCounts(t *testing.T) {
 	shop, acme := withFilteredPartner(t)
 	shop.runs("grant alter acme-fetch-for-acme --until 1s")
 	acme.gets("grant list", "expired")
-	shop.types("", "why orders --group acme", 1, "Its grant for the filtered copy orders-for-acme")
+	shop.awaitsWords("why orders --group acme", "Its grant for the filtered copy orders-for-acme") // the clock of the control plane may be later
 	shop.refuses("grant create --group acme --access read --topic orders --yes", "has a filter")
 	shop.runs("invite create acme --account acme --topic orders --until 30d --yes")
 	acme.gets("consume orders-for-acme", `{"id":1}`)
