@@ -2,6 +2,7 @@
 # Apache Kafka's Java client with its command-line tools, and its driver for the tests of clients:
 #   java.sh [NAME ARTIFACT...]    another version of the client, under another name
 # The driver is $cache/clients/NAME/driver, and $cache/clients/NAME/jars has the jars for java -cp.
+# An old client names the Java that it needs, as in OLD_JAVA=17: with Java 25 it can't log in. That one comes from conda-forge.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . scripts/cache.sh
@@ -15,11 +16,13 @@ home=$cache/clients/$name
 lock "$home"
 sources=(internal/test/e2e/clients/java/{Driver,Applications}.java)
 scripts/maven.sh "$home/jars" "$@"
-stamp="$* $(cat "${sources[@]}" scripts/clients/java.sh | sha256sum)"
+bin=
+[ -z "${OLD_JAVA:-}" ] || bin=$(scripts/conda.sh "java-$OLD_JAVA" "openjdk=$OLD_JAVA" 9>&-)/bin/
+stamp="$* $bin $(cat "${sources[@]}" scripts/clients/java.sh | sha256sum)"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 
 rm -rf "$home/classes"
-javac -nowarn -d "$home/classes" -cp "$home/jars/*" "${sources[@]}"
+"${bin}javac" -nowarn -d "$home/classes" -cp "$home/jars/*" "${sources[@]}"
 cat > "$home/log4j2.properties" <<'L'
 rootLogger.level = ${sys:driver.logLevel:-WARN}
 rootLogger.appenderRef.err.ref = err
@@ -31,7 +34,7 @@ appender.err.layout.pattern = [%d] %p %m (%c)%n
 L
 cat > "$home/driver" <<D
 #!/bin/sh
-exec java -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.configurationFile="$home/log4j2.properties" \\
+exec "${bin}java" -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.configurationFile="$home/log4j2.properties" \\
   -cp "$home/classes:$home/jars/*" Driver "\$@"
 D
 chmod +x "$home/driver"

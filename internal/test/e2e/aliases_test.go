@@ -60,12 +60,15 @@ func TestAliases(t *testing.T) {
 func TestAliasesInAnUpgrade(t *testing.T) {
 	t.Parallel()
 	old := releases.Program(t, root)
-	c := startClusterOf(t, 1, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	c := startClusterOf(t, 0, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	today := c.bin
 	c.bin = old
 	older := c.startAgent("prod", "produce")
-	c.bin, c.prod = today, append(c.prod, older)
-	ready(t, "older agent", older.http)
+	ready(t, "older agent", older.http) // if a newer one came first, the empty share would be encrypted
+	c.bin = today
+	c.prod, c.analytics = []*agent{c.startAgent("prod", "produce"), older}, []*agent{c.startAgent("analytics", "fetch")}
+	ready(t, "agent", c.prod[0].http)
+	ready(t, "agent", c.analytics[0].http)
 	c.meet()
 	all := c.stream(append(librdkafkaStreamers(),
 		&streamer{name: "plain", library: "confluent-kafka", settings: rdkafkaAliases + "max.in.flight=1", doubles: true, reorders: true},

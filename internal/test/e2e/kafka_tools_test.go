@@ -42,7 +42,8 @@ var briefTools = []string{"group.protocol=consumer (KIP-848)", "kafka-topics: cr
 func TestKafkaTools(t *testing.T) {
 	t.Parallel()
 	java := openDriver(t, "java")
-	k := &tools{cluster: startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket")), home: filepath.Dir(java.path), version: java.version}
+	key := "ISTHMUS_SECRETS_KEY=" + filepath.Join(t.TempDir(), "secrets.key") // passwords need one
+	k := &tools{cluster: startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"), key), home: filepath.Dir(java.path), version: java.version}
 	for _, f := range []struct {
 		name string
 		ask  func(*testing.T, *tools) string
