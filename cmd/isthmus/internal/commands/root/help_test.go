@@ -129,6 +129,9 @@ func TestHelpShowsTheUsualFlagsAndLeadsToTheRest(t *testing.T) {
 		cmd.SetOut(&whole)
 		writeHelp(cmd, true)
 		usual, all := flagsIn(short.String()), flagsIn(whole.String())
+		if strings.Contains(whole.String(), "[=true") {
+			t.Errorf("%s --help shows a switch with values", cmd.CommandPath())
+		}
 		if len(usual) > most {
 			t.Errorf("%s --help shows %d flags: add the command to usualFlags", cmd.CommandPath(), len(usual))
 		}
