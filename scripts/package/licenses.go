@@ -106,7 +106,8 @@ func (m *module) read(root, dir string) error {
 	return nil
 }
 
-// allowed has the licences that the program may contain, each with words that only its text has, in lower case and without punctuation.
+// allowed has the licences that the program may contain, each with a phrase of its text, in lower case and without punctuation.
+// It notices added terms only if they are in refused, so read the licence of each new module.
 var allowed = map[string]string{
 	"Apache-2.0":   "apache license version 2 0",
 	"BSD-2-Clause": "redistribution and use in source and binary forms with or without modification are permitted",
@@ -114,6 +115,14 @@ var allowed = map[string]string{
 	"CC0-1.0":      "cc0 1 0 universal",
 	"MIT":          "permission is hereby granted free of charge to any person obtaining a copy",
 	"MPL-2.0":      "mozilla public license version 2 0",
+}
+
+// refused has phrases of the GNU licences, and of common restrictions that authors add to an allowed licence.
+var refused = []string{
+	"everyone is permitted to copy and distribute verbatim copies",
+	"all advertising materials mentioning",
+	"commons clause",
+	"for good not evil",
 }
 
 var (
@@ -124,6 +133,9 @@ var (
 func (m *module) identify() error {
 	for file, text := range m.texts {
 		words := strings.Join(word.FindAllString(strings.ToLower(text), -1), " ")
+		if at := slices.IndexFunc(refused, func(phrase string) bool { return strings.Contains(words, phrase) }); at >= 0 {
+			return fmt.Errorf("module %s %s has further terms in %s (%q): check by hand whether the program may contain it", m.path, m.version, file, refused[at])
+		}
 		found := map[string]bool{}
 		for id, phrase := range allowed {
 			if strings.Contains(words, phrase) {

@@ -20,6 +20,8 @@ func TestLicensesAreKnownOrRefused(t *testing.T) {
 		{texts: map[string]string{"LICENSE": three, "a/LICENSE": two, "b/COPYING": two}, want: "BSD-2-Clause BSD-3-Clause"},
 		{texts: map[string]string{"LICENSE": gpl}, refusal: "unknown licence in LICENSE"},
 		{texts: map[string]string{"LICENSE": two, "notices/COPYING": gpl}, refusal: "unknown licence in notices/COPYING"},
+		{texts: map[string]string{"LICENSE": two + " Everyone is permitted to copy and distribute verbatim copies"}, refusal: "further terms in LICENSE"},
+		{texts: map[string]string{"LICENSE": two, "NOTICE": "The “Commons Clause” applies."}, refusal: "further terms in NOTICE"},
 		{texts: map[string]string{"NOTICE": "By somebody."}, refusal: "has no licence"},
 	} {
 		m := module{texts: c.texts}
