@@ -51,15 +51,6 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 	return s, nil
 }
 
-// earlier implements mirror.Deps.EarlierSchemas.
-func (f filterSchemas) earlier(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) ([]int32, error) {
-	if from.GetKafka() != "" {
-		return f.outside[from.GetKafka()].Earlier(ctx, from.GetTopic(), tag)
-	}
-	ids, err := f.inside.IDs(ctx, topicOf(from))
-	return ids, f.public(ctx, from, err)
-}
-
 func topicOf(from *mirrorpb.Source) *topic.Topic {
 	t := &topic.Topic{Name: from.GetTopic()}
 	copy(t.ID[:], from.GetTopicId())

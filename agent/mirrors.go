@@ -22,7 +22,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 	schemas := a.filterSchemas()
 	role, err := mirror.New(config, mirror.Deps{
 		ClusterID: a.grant.ClusterID, Sources: a.sources, Owns: a.group.Mirrors, Read: a.fetcher.Read, Write: a.producer.Mirror,
-		Poll: a.client.PollMirrors, Schema: schemas.find, EarlierSchemas: schemas.earlier, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
+		Poll: a.client.PollMirrors, Schema: schemas.find, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {
 		return err

@@ -40,8 +40,6 @@ type Deps struct {
 	// Schema returns a schema of a source's record values, for a filter. It returns nil only if a lookup after the time since has found no
 	// such schema. Even after ctx has ended, it returns a cached schema, and goes on loading a missing schema for a later call.
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
-	// EarlierSchemas returns the ids of the versions just before a schema that Schema has found, and maybe further ids. It caches like Schema.
-	EarlierSchemas func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) ([]int32, error)
 	// Poll sends a report to the control plane.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
 	// Owns reports whether this agent copies a partition of a source. kafka names the source's cluster, and is empty for this cluster.
@@ -73,7 +71,7 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 		return nil, err
 	}
 	r.follower, err = follow.New(follow.Config(config), follow.Deps{
-		Schema: deps.Schema, EarlierSchemas: deps.EarlierSchemas, Filters: r.filters,
+		Schema: deps.Schema, Filters: r.filters,
 		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
 		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },
 	})

@@ -27,11 +27,7 @@ type Selection struct {
 	Rest bool
 	// Numbered means that one of Fields is a number. A list here is unreadable, since the owner may have meant a position in it.
 	Numbered bool
-	// Guarded are those of Fields that lead to a hash, and that would pass with the rest if they had another name. See Guard.
-	Guarded []string
-	With    string // in JSON any value, and otherwise the content of a string
-
-	hashed string // spells what is hashed inside, for comparisons
+	With     string // in JSON any value, and otherwise the content of a string
 }
 
 var whole = &Selection{Rest: true}
@@ -46,50 +42,6 @@ func (s *Selection) Of(name string) *Selection {
 	}
 	return whole
 }
-
-// OfRenamed is Of for a field that has had other names. A hash follows its field. The error is an Unreadable.
-func (s *Selection) OfRenamed(name string, former ...string) (*Selection, error) {
-	for _, was := range former {
-		switch {
-		case !slices.Contains(s.Guarded, was):
-		case !slices.Contains(s.Guarded, name):
-			name = was
-		case s.Fields[was].hashed != s.Fields[name].hashed: // either selection would pass what the other hashes
-			return nil, Unreadable(fmt.Sprintf("one field has been both %s and %s: hash the same fields inside both", s.Fields[was].Path, s.Fields[name].Path))
-		}
-	}
-	return s.Of(name), nil
-}
-
-// Guard fills Guarded at all levels, after the last Add. It reports whether anything is hashed.
-func (s *Selection) Guard() (hashes bool) {
-	var inside []byte
-	for _, name := range slices.Sorted(maps.Keys(s.Fields)) {
-		if !s.Fields[name].Guard() {
-			continue
-		}
-		if hashes = true; s.Rest {
-			s.Guarded = append(s.Guarded, name)
-			inside = fmt.Appendf(inside, "%q{%s}", name, s.Fields[name].hashed)
-		}
-	}
-	s.hashed = string(inside)
-	return hashes || s.Action == Hash
-}
-
-// Lacks is the reason for a record whose schema has no field for one of Guarded.
-func (s *Selection) Lacks(name string) Unreadable {
-	return Unreadable(fmt.Sprintf("its schema lacks %s: under another name, that field would pass with the * and not be hashed", s.Fields[name].Path))
-}
-
-// Place is how the schemas of a topic tell a field: in Protobuf by its message and number, and in Avro by its name alone.
-type Place struct {
-	Name   string
-	Number int32
-}
-
-// Names are names that fields have had.
-type Names map[Place][]string
 
 // At returns the selection at the end of a path, or nil.
 func (s *Selection) At(path Path) *Selection {

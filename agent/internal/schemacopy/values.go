@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -47,14 +46,12 @@ type Values struct {
 type lookup struct {
 	topic       string
 	tag         schema.Tag
-	earlier     bool   // it asks for the ids of the schema's previous versions
 	differences uint64 // what was read before a doubt may be from the wrong registry
 }
 
 // answer has neither bytes nor an error if there is no such schema for the topic.
 type answer struct {
 	schema *formats.Schema
-	ids    []int32
 	bytes  int
 	err    error
 	began  time.Time
@@ -75,12 +72,6 @@ func (c *Copier) Values(life context.Context, memory int) *Values {
 func (v *Values) Schema(ctx context.Context, topic string, tag schema.Tag, since time.Time) (*formats.Schema, error) {
 	a := v.get(ctx, lookup{topic: topic, tag: tag}, since.Add(lagTime))
 	return a.schema, a.err
-}
-
-// Earlier returns the id of a schema's previous version in each subject that may leave for a topic. It reads like Schema.
-func (v *Values) Earlier(ctx context.Context, topic string, tag schema.Tag) ([]int32, error) {
-	a := v.get(ctx, lookup{topic: topic, tag: tag, earlier: true}, time.Time{})
-	return a.ids, a.err
 }
 
 var errLagging = fmt.Errorf("the registry lacks it so far, and gets %v to catch up", lagTime)
@@ -125,12 +116,7 @@ func (v *Values) read(l lookup) answer {
 		return answer{err: errors.New("records name more unknown schemas than the registry may be asked for")}
 	}
 	c, a := v.copier, answer{began: time.Now()}
-	var err error
-	if l.earlier {
-		err = v.readEarlier(ctx, l, &a)
-	} else {
-		err = v.readSchema(ctx, l, &a)
-	}
+	err := v.readSchema(ctx, l, &a)
 	if err == nil {
 		return a
 	}
@@ -156,37 +142,6 @@ func (v *Values) readSchema(ctx context.Context, l lookup, a *answer) error {
 	return nil
 }
 
-func (v *Values) readEarlier(ctx context.Context, l lookup, a *answer) error {
-	from := v.copier.registry
-	_, uses, err := from.uses(ctx, l.tag)
-	if err != nil {
-		return err
-	}
-	uses = slices.DeleteFunc(uses, func(x version) bool { return !from.MayLeave(x.Subject, l.topic) })
-	if len(uses) == 0 { // another node of the registry had the schema
-		return errAbsent
-	}
-	for _, use := range uses {
-		numbers, err := list[int32](ctx, from, versionsPath(use.Subject)+withDeleted)
-		if err != nil {
-			return err
-		}
-		if !slices.Contains(numbers, use.Version) { // this node lags, and may lack the previous version too
-			return errAbsent
-		}
-		if numbers = slices.DeleteFunc(numbers, func(n int32) bool { return n >= use.Version }); len(numbers) == 0 {
-			continue
-		}
-		var previous struct{ ID int32 }
-		if err := from.get(ctx, version{use.Subject, slices.Max(numbers)}.path(), &previous); err != nil {
-			return err
-		}
-		a.ids = append(a.ids, previous.ID)
-	}
-	a.bytes = parsedBase
-	return nil
-}
-
 func (v *Values) keep(l lookup, a answer) answer {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -194,9 +149,6 @@ func (v *Values) keep(l lookup, a answer) answer {
 		v.healed = a.began
 	}
 	if a.healed = v.healed; a.bytes == 0 {
-		if a.err != nil && l.earlier && a.err.Error() == errAbsent.public { // if the schema was deleted, the wait for it has an end
-			v.found.Remove(lookup{l.topic, l.tag, false, l.differences})
-		}
 		v.misses.Add(l, a)
 		return a
 	}

@@ -121,19 +121,6 @@ func TestLookupsForFiltersAreBounded(t *testing.T) {
 	})
 }
 
-func TestFiltersFindThePreviousVersionOfASchema(t *testing.T) {
-	withRig(t, func(r *rig) {
-		deleted, hidden := orders(3), orders(5)
-		deleted.Deleted, hidden.Subject = true, "salaries-value"
-		r.Set(orders(1), fixed("salaries-value", 2), deleted, orders(5), hidden, orders(6))
-		for id, want := range map[int32]string{1: "[] <nil>", 3: "[1] <nil>", 5: "[3] <nil>", 2: "[] the registry lacks", 9: "[] the registry lacks"} {
-			if got := fmt.Sprintln(r.values.Earlier(r.t.Context(), "orders", schema.Tag{ID: id})); !strings.HasPrefix(got, want) {
-				r.t.Errorf("before %d: %s", id, got)
-			}
-		}
-	})
-}
-
 // waits returns how long a filter waits for a tag, and whether it gets a schema. It gives up after five minutes.
 func (r *rig) waits(tag schema.Tag, meanwhile func(time.Duration)) (time.Duration, bool) {
 	for since := time.Now(); ; time.Sleep(time.Second) {
@@ -187,22 +174,5 @@ func TestAfterAnOutageTheRegistryMayLagForEveryID(t *testing.T) {
 		r.finds("orders", 2, soon, "lacks it so far")
 		time.Sleep(lagTime)
 		r.finds("orders", 2, soon, "none")
-	})
-}
-
-func TestEarlierVersionsAreNotTakenFromANodeThatLags(t *testing.T) {
-	withRig(t, func(r *rig) {
-		ahead, behind := new(registry.Server), new(registry.Server)
-		ahead.Set(orders(1), orders(2), orders(3))
-		behind.Set(orders(1))
-		r.Fail(func(w http.ResponseWriter, q *http.Request) {
-			map[bool]*registry.Server{true: behind, false: ahead}[strings.HasPrefix(q.URL.Path, "/subjects/")].ServeHTTP(w, q)
-		})
-		r.finds("orders", 3, soon, "F3")
-		if ids, err := r.values.Earlier(r.t.Context(), "orders", schema.Tag{ID: 3}); err == nil {
-			t.Errorf("the versions before 3 are %v", ids)
-		}
-		r.Set(orders(1)) // it was deleted, so the filter must not wait for good
-		r.finds("orders", 3, soon, "none")
 	})
 }

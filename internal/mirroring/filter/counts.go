@@ -122,7 +122,7 @@ func (r *Reader) hasKept(w watched, row field.Path, v *value) bool {
 	}
 	declared := r.declared[v.tag]
 	if declared == nil {
-		declared = namesIn(v.schema)
+		declared = v.schema.Declared()
 		r.declared[v.tag] = declared
 	}
 	if !slices.ContainsFunc(w.path, func(name string) bool { return !declared[name] }) {
@@ -130,15 +130,6 @@ func (r *Reader) hasKept(w watched, row field.Path, v *value) bool {
 	}
 	found, err := v.schema.Find(v.payload, r.below(row, w.path)) // it may be the key of a map
 	return err == nil && found.Kind != field.Missing && found.Kind != field.Composite
-}
-
-// namesIn returns the names of a schema's fields at all levels, without Avro's aliases.
-func namesIn(s Schema) map[string]bool {
-	names := map[string]bool{}
-	for place, name := range s.Names {
-		names[name] = names[name] || place.Number != 0 || place.Name == name
-	}
-	return names
 }
 
 // lapse is how many records in a row must lack a path that was common, before that is reported.

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
-	"sync/atomic"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -18,7 +17,6 @@ type Filter struct {
 	rules     *Rules
 	key       []byte
 	compacted bool
-	history   atomic.Pointer[history]
 }
 
 // New returns a Filter. key is from Secret.Key, and may be nil unless the rules hash. compacted is about the source.
@@ -29,9 +27,7 @@ func New(rules *Rules, key []byte, compacted bool) (*Filter, error) {
 	if err := rules.SuitCompaction(); compacted && err != nil {
 		return nil, err
 	}
-	f := &Filter{rules: rules, key: key, compacted: compacted}
-	f.history.Store(&history{met: map[schema.Tag]bool{}, names: field.Names{}, versions: map[schema.Tag]version{}, renames: map[schema.Tag]renaming{}})
-	return f, nil
+	return &Filter{rules: rules, key: key, compacted: compacted}, nil
 }
 
 // Verdict is what becomes of a record.
@@ -68,8 +64,7 @@ func (r *Reader) Apply(f *Filter) (Verdict, error) {
 		if !isUnreadable {
 			return Verdict{}, err
 		}
-		guessed := v.present & f.rules.bits[guessedHash] // the guess may be the cause
-		*v = Verdict{Unreadable: misfit, present: guessed | f.rules.bitOf(misfit)}
+		*v = Verdict{Unreadable: misfit, present: f.rules.bitOf(misfit)}
 	}
 	if v.Passed = r.tombstone(f); r.record.Value == nil && v.outcome == lacking {
 		if v.outcome, v.absent = deleted, 0; v.Passed != nil {
@@ -166,9 +161,6 @@ func (r *Reader) pass(f *Filter, selection *field.Selection) (_ *record.Content,
 		return nil, err
 	}
 	x := r.runningOf(f)
-	if x.former, err = r.formerNames(f, v); err != nil {
-		return nil, err
-	}
 	if r.out.Value, err = v.selected(r.written, selection, x); err != nil {
 		return nil, err
 	}
@@ -211,7 +203,7 @@ func (r *Reader) addKeptHeader(rules *Rules, x *running, v *value) error {
 	}
 	// The hash of a zero would look like data, and readers would then ignore the header. A header that a program has copied drops nothing.
 	if err == nil && x.left != nil {
-		if again, misfit := v.schema.Select(nil, v.payload, x.had, nil, nil); misfit == nil && bytes.Equal(again, v.payload) {
+		if again, misfit := v.schema.Select(nil, v.payload, x.had, nil); misfit == nil && bytes.Equal(again, v.payload) {
 			hashed := value{schema: v.schema, prefix: v.prefix, inHeader: v.inHeader, payload: slices.Concat(v.payload[:v.inHeader], r.out.Value[len(v.prefix):])}
 			r.out.Value, err = hashed.selected(r.written, x.left, x) // not into nil, or an empty value would become a tombstone
 		}

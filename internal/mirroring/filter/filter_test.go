@@ -85,14 +85,13 @@ func (s firstBytes) Type() string                               { return string(
 func (firstBytes) Vet([]byte) error                             { return nil }
 func (firstBytes) Find([]byte, field.Path) (field.Value, error) { return field.Value{}, nil }
 
-func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher, _ field.Names) ([]byte, error) {
+func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher) ([]byte, error) {
 	return append(out, payload[:2]...), nil
 }
 
-func (firstBytes) Defaults(string) map[string]string    { return nil }
-func (firstBytes) Names(func(field.Place, string) bool) {}
-func (firstBytes) Kinds() map[field.Place]string        { return nil }
-func (firstBytes) ToJSON([]byte) ([]byte, error)        { return []byte("{}"), nil }
+func (firstBytes) Defaults(string) map[string]string { return nil }
+func (firstBytes) Declared() map[string]bool         { return nil }
+func (firstBytes) ToJSON([]byte) ([]byte, error)     { return []byte("{}"), nil }
 
 var errAway = errors.New("the registry is away")
 

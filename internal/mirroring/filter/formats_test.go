@@ -1,7 +1,6 @@
 package filter_test
 
 import (
-	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -55,11 +54,6 @@ func (s source) lookup(tag schema.Tag) (filter.Schema, error) {
 	return s[tag.ID-1], nil
 }
 
-// previous takes the schemas for the versions of one subject.
-func previous(tag schema.Tag) ([]int32, error) {
-	return []int32{max(1, tag.ID-1)}, nil
-}
-
 func (s source) encode(id int, value string) []byte {
 	if id == 0 {
 		return []byte(value)
@@ -82,7 +76,7 @@ func filterOf(id int, f *mirrorpb.Filter) *filter.Filter {
 }
 
 func (s source) apply(f *filter.Filter, c record.Content) filter.Verdict {
-	r := filter.NewReader(filter.Schemas{Find: s.lookup, Earlier: previous})
+	r := filter.NewReader(filter.Schemas{Find: s.lookup})
 	r.Reset(c)
 	return must(r.Apply(f))
 }
@@ -96,99 +90,6 @@ func avroField(name, kind string) string { return `{"name":"` + name + `","type"
 const proto3 = `syntax = "proto3"; `
 
 var digest = regexp.MustCompile(`[0-9a-f]{32}`)
-
-func TestAHashFollowsItsField(t *testing.T) {
-	const phone = ` message C { string phone = 1; }`
-	first := proto3 + `message U { string email = 2; C c = 3; }` + phone
-	renamed := proto3 + `message U { string address = 2; C contact = 3; } message C { string tel = 1; }`
-	reused := proto3 + `message U { string address = 2; string email = 4; C c = 3; }` + phone
-	email, noC := avroField("email", `"string"`), avroField("c", `"null"`)
-	aliased := func(name, alias string) string {
-		return `{"name":"` + name + `","type":"string","aliases":["` + alias + `"]}`
-	}
-	for _, c := range []struct {
-		versions []string // the record has the last
-		in, want string
-	}{
-		{[]string{first}, `{"email":"SECRET","c":{"phone":"SECRET"}}`, `{"email":"#","c":{"phone":"#"}}`},
-		{[]string{first, renamed}, `{"address":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","contact":{"tel":"#"}}`},
-		{[]string{first, reused}, `{"address":"SECRET","email":"SECRET"}`, `{"address":"#","email":"#"}`},
-		{[]string{proto3 + `message U { int32 id = 1; }`, first, renamed, reused}, `{"address":"SECRET","email":"SECRET"}`, `{"address":"#","email":"#"}`},
-		{[]string{first, reused, proto3 + `message U { string a = 2; string b = 4; string other = 5; C c = 3; }` + phone}, `{"a":"SECRET","b":"SECRET","other":"x"}`, `{"a":"#","b":"#","other":"x"}`},
-		{[]string{renamed}, `{"address":"SECRET"}`, "its schema lacks c"},
-		{[]string{first, proto3 + `message V { string address = 2; }`}, `{"address":"SECRET"}`, "its schema lacks c"},
-		{
-			[]string{avroRecord("U", aliased("address", "email"), email, `{"name":"contact","aliases":["c"],"type":`+avroRecord("C", aliased("tel", "phone"))+`}`)},
-			`{"address":"SECRET","email":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","email":"#","contact":{"tel":"#"}}`,
-		},
-		{
-			[]string{avroRecord("U", aliased("address", "email")), avroRecord("U", aliased("mail", "address")), avroRecord("U", avroField("mail", `"string"`), aliased("name", "n"), email, noC)},
-			`{"mail":"SECRET","name":"x","email":"SECRET","c":null}`, `{"mail":"#","name":"x","email":"#","c":null}`,
-		},
-		{[]string{avroRecord("U", avroField("address", `"string"`), noC)}, `{"address":"SECRET","c":null}`, "its schema lacks email"},
-		{[]string{avroRecord("U", email, avroField("c", avroRecord("C", avroField("tel", `"string"`))))}, `{"email":"SECRET","c":{"tel":"SECRET"}}`, "its schema lacks c.phone"},
-	} {
-		s, id := sourceOf(c.versions...), len(c.versions)
-		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email", "c.phone"}})
-		for range 2 { // the second record finds what the first has learnt
-			v := s.apply(f, record.Content{Value: s.encode(id, c.in)})
-			got, _, _ := strings.Cut(string(v.Unreadable), ":")
-			if v.Passed != nil {
-				got = digest.ReplaceAllString(s.decode(id, v.Passed.Value), "#")
-			}
-			if got != c.want {
-				t.Errorf("%s: %s, want %s", c.versions, got, c.want)
-			}
-		}
-	}
-	// Without a *, a renamed field is dropped as it always was.
-	s := sourceOf(first, renamed)
-	v := s.apply(filterOf(2, &mirrorpb.Filter{Hash: []string{"email"}}), record.Content{Value: s.encode(2, `{"address":"SECRET"}`)})
-	if got := s.decode(2, v.Passed.Value); got != `{"address":""}` {
-		t.Errorf("without a *: %s", got)
-	}
-}
-
-func TestARecordWaitsForTheEarlierVersionsOfItsSchema(t *testing.T) {
-	texts := []string{proto3 + `message U { string email = 2; }`}
-	for n := range 20 {
-		texts = append(texts, fmt.Sprintf(proto3+`message U { string address = 2; string email = 3; int32 n%d = 4; }`, n))
-	}
-	s, f := sourceOf(texts...), filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}})
-	for range len(s) {
-		lookups := 0
-		r := filter.NewReader(filter.Schemas{Earlier: previous, Find: func(tag schema.Tag) (filter.Schema, error) {
-			if lookups++; lookups > 3 {
-				return nil, context.DeadlineExceeded
-			}
-			return s.lookup(tag)
-		}})
-		r.Reset(record.Content{Value: s.encode(len(s), `{"address":"SECRET"}`)})
-		if v, err := r.Apply(f); err == nil {
-			if v.Passed == nil || !digest.Match(v.Passed.Value) {
-				t.Fatalf("%+v", v)
-			}
-			return
-		}
-	}
-	t.Error("the waits get no further")
-}
-
-func TestTooManyNamesPauseAFilter(t *testing.T) {
-	var messages strings.Builder
-	for n := range 5000 {
-		fmt.Fprintf(&messages, "message M%d { string email = 1; }\n", n)
-	}
-	s := sourceOf(proto3 + messages.String())
-	r := filter.NewReader(filter.Schemas{Find: s.lookup, Earlier: previous})
-	r.Reset(record.Content{Value: s.encode(1, `{"email":"SECRET"}`)})
-	f := filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}})
-	for range 2 {
-		if v, err := r.Apply(f); err == nil || !strings.Contains(err.Error(), "name the fields to keep") {
-			t.Errorf("%+v, %v", v, err)
-		}
-	}
-}
 
 var envelopes = sourceOf(
 	avroRecord("Envelope",
@@ -444,22 +345,9 @@ func TestOneRecordCannotMultiplyTheWork(t *testing.T) {
 		}
 		return strings.Join(items, separator)
 	}
-	item := avroRecord("I", list(`{"name":"new%[1]d","type":"null","default":null,"aliases":["old%[1]d"]}`, ","), avroField("n", `"string"`))
-	s := sourceOf(
-		avroRecord("U", avroField("items", `{"type":"array","items":`+item+`}`)),
-		proto3+`message U { repeated I items = 1; } message I { string n = 99; `+list("string old%d = %d;", " ")+` }`,
-		proto3+`message U { repeated I items = 1; } message I { string n = 99; `+list("string new%d = %d;", " ")+` }`,
-	)
-	for _, id := range []int{1, 3} {
-		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(list("items.old%[1]d", " "))})
-		value := s.encode(id, `{"items":[{"n":""}`+strings.Repeat(`,{"n":"12345678"}`, 100)+`]}`)
-		if v := s.apply(f, record.Content{Value: value}); v.Unreadable != bounded.Costly {
-			t.Errorf("renamed fields in schema %d: misfit %q", id, v.Unreadable)
-		}
-	}
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"team=1"}})
 	value := `{"op":"d","before":{"team":0,` + list(`"c%d":%d`, ",") + `}}`
-	if v := s.apply(f, record.Content{Key: make([]byte, 1<<20), Value: []byte(value)}); v.Unreadable != bounded.Costly {
+	if v := envelopes.apply(f, record.Content{Key: make([]byte, 1<<20), Value: []byte(value)}); v.Unreadable != bounded.Costly {
 		t.Errorf("many columns and a long key: misfit %q", v.Unreadable)
 	}
 }
@@ -594,54 +482,5 @@ func TestASecondFilterMakesNoTombstoneOfAnEmptyValue(t *testing.T) {
 			t.Fatalf("%v passes %+v, misfit %q", settings, v.Passed, v.Unreadable)
 		}
 		in = *v.Passed
-	}
-}
-
-func TestHashedFieldsThatSwapTheirNames(t *testing.T) {
-	const contact = ` message C { string email = 1; string phone = 2; }`
-	inAvro := avroRecord("C", avroField("email", `"string"`), avroField("phone", `"string"`))
-	for _, s := range []source{
-		sourceOf(proto3+`message U { C a = 1; C b = 2; string x = 3; string y = 4; }`+contact, proto3+`message U { C b = 1; C a = 2; string y = 3; string x = 4; }`+contact),
-		sourceOf(avroRecord("U", `{"name":"b","aliases":["a"],"type":`+inAvro+`}`, `{"name":"a","aliases":["b"],"type":"C"}`,
-			`{"name":"y","aliases":["x"],"type":"string"}`, `{"name":"x","aliases":["y"],"type":"string"}`)),
-	} {
-		value := s.encode(len(s), `{"b":{"email":"SECRET","phone":""},"a":{"email":"SECRET","phone":""},"y":"SECRET","x":"SECRET"}`)
-		for hash, misfit := range map[string]string{"x y a.email b.email": "", "x y a.email b.phone": "one field has been both a and b"} {
-			v := s.apply(filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(hash)}), record.Content{Value: value})
-			if got, _, _ := strings.Cut(string(v.Unreadable), ":"); got != misfit || (v.Passed != nil && strings.Contains(string(v.Passed.Value), "SECRET")) {
-				t.Errorf("%s, hash %s: misfit %q, passed %q", s[0].Type(), hash, v.Unreadable, v.Passed)
-			}
-		}
-	}
-}
-
-func TestASchemaThatWasDeletedAndComesBackIsRead(t *testing.T) {
-	email := avroField("email", `"string"`)
-	s := sourceOf(avroRecord("U", `{"name":"address","type":"string","aliases":["email"]}`, `{"name":"mail","type":"string","aliases":["email"]}`),
-		avroRecord("U", `{"name":"address","type":"string","aliases":["email"]}`, email))
-	f := filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}})
-	r := filter.NewReader(filter.Schemas{Earlier: previous, Find: func(tag schema.Tag) (filter.Schema, error) {
-		if tag.ID == 1 {
-			return nil, nil
-		}
-		return s.lookup(tag)
-	}})
-	r.Reset(record.Content{Value: s.encode(2, `{"address":"a","email":"b"}`)})
-	must(r.Apply(f))
-	v := s.apply(f, record.Content{Value: s.encode(1, `{"address":"SECRET","mail":"SECRET"}`)})
-	if got := digest.ReplaceAllString(s.decode(1, v.Passed.Value), "#"); got != `{"address":"#","mail":"#"}` {
-		t.Error(got)
-	}
-}
-
-func TestAHashFollowsALongChainOfAliases(t *testing.T) {
-	fields := []string{`{"name":"f0","type":"string","aliases":["email"]}`}
-	for n := range 1500 {
-		fields = append(fields, fmt.Sprintf(`{"name":"f%d","type":"string","aliases":["f%d"]}`, n+1, n))
-	}
-	s := sourceOf(avroRecord("U", fields...), avroRecord("U", avroField("f1500", `"string"`), avroField("email", `"string"`)))
-	v := s.apply(filterOf(2, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}}), record.Content{Value: s.encode(2, `{"f1500":"SECRET","email":"SECRET"}`)})
-	if got := digest.ReplaceAllString(s.decode(2, v.Passed.Value), "#"); got != `{"f1500":"#","email":"#"}` {
-		t.Error(got)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
 func TestFiltersThatPassWhatTheyAreMeantToHide(t *testing.T) {
@@ -48,7 +47,7 @@ func TestFiltersThatPassWhatTheyAreMeantToHide(t *testing.T) {
 // doubts says what status learns from some values with the last schema of a source, whether an agent gets them one by one or all at once.
 func (s source) doubts(t *testing.T, settings *mirrorpb.Filter, values ...string) string {
 	t.Helper()
-	f, r := filterOf(len(s), settings), filter.NewReader(filter.Schemas{Find: s.lookup, Earlier: previous})
+	f, r := filterOf(len(s), settings), filter.NewReader(filter.Schemas{Find: s.lookup})
 	var single, together *mirrorpb.Counts
 	for _, value := range values {
 		c := record.Content{Value: s.encode(len(s), value)}
@@ -74,26 +73,6 @@ func TestARecordWithTheOldNameEndsNoWarning(t *testing.T) {
 	} {
 		if got := source(nil).doubts(t, settingsOf("", "*", "email c.phone"), old, value, old); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", value, got, want)
-		}
-	}
-}
-
-func TestARenamedMessageKeepsItsHashedNumbers(t *testing.T) {
-	const first = proto3 + `message U { int32 id = 1; string email = 2; }`
-	for next, want := range map[string]string{
-		`message V { int32 id = 1; string other = 2; string email = 3; }`:                            `{"id":1,"other":"#","email":"#"}`,
-		`package p; message U { int32 id = 1; string other = 2; string email = 3; }`:                 `{"id":1,"other":"#","email":"#"}`,
-		`message V { int32 id = 1; string other = 4; string email = 2; }`:                            `{"id":1,"other":"x","email":"#"}`,
-		`message V { int32 id = 1; string other = 2; string email = 3; } message U { bool ok = 9; }`: `{"id":1,"other":"x","email":"#"}`,
-	} {
-		const value = `{"id":1,"other":"x","email":"SECRET"}`
-		s := sourceOf(first, proto3+next)
-		v := s.apply(filterOf(2, settingsOf("", "*", "email")), record.Content{Value: s.encode(2, value)})
-		got := digest.ReplaceAllString(s.decode(2, v.Passed.Value), "#")
-		guessed := strings.Contains(want, `"other":"#"`)
-		if said := s.doubts(t, settingsOf("", "*", "email"), value); len(got) != len(want) || strings.Contains(got, `"other":"#"`) != guessed ||
-			strings.Contains(got, "SECRET") || strings.Contains(said, "may have been renamed") != guessed {
-			t.Errorf("%s: %s, want %s. Status says %s", next, got, want, said)
 		}
 	}
 }
@@ -199,36 +178,5 @@ func TestWhatNoCountCoversIsSaid(t *testing.T) {
 		if _, got := must(filter.Parse(settings)).Doubts(nil); (len(got) == 0) != (c.want == "") || !strings.Contains(fmt.Sprint(got), c.want) {
 			t.Errorf("%+v: %q", c, got)
 		}
-	}
-}
-
-func TestAnotherKindOfEventIsNoRenamedMessage(t *testing.T) {
-	all := func(schema.Tag) ([]int32, error) { return []int32{1, 2}, nil }
-	for _, earlier := range []func(schema.Tag) ([]int32, error){previous, all} {
-		for kind, total := range map[string]string{"int32": "30", "double": "1.5", "repeated string": `["30"]`} {
-			s := sourceOf(proto3+`message UserCreated { string email = 2; string name = 3; }`, proto3+`message OrderPlaced { `+kind+` total = 2; string email = 3; }`)
-			f, r := filterOf(2, settingsOf("", "*", "email")), filter.NewReader(filter.Schemas{Find: s.lookup, Earlier: earlier})
-			for _, id := range []int{2, 1} {
-				value := []string{`{"email":"SECRET","name":"Ada"}`, `{"total":` + total + `,"email":"SECRET"}`}[id-1]
-				r.Reset(record.Content{Value: s.encode(id, value)})
-				v := must(r.Apply(f))
-				if v.Passed == nil {
-					t.Fatalf("%s, %s: %s", kind, value, v.Unreadable)
-				}
-				if got := digest.ReplaceAllString(s.decode(id, v.Passed.Value), "#"); got != strings.Replace(value, "SECRET", "#", 1) {
-					t.Errorf("%s, %s: %s", kind, value, got)
-				}
-			}
-		}
-	}
-}
-
-func TestAGuessThatWithholdsRecordsIsNamed(t *testing.T) {
-	const inner = ` message C { string phone = 1; } message M { int32 cents = 1; }`
-	s := sourceOf(proto3+`message U { C c = 2; }`+inner, proto3+`message O { M total = 2; C c = 3; }`+inner)
-	const value = `{"total":{"cents":1},"c":{"phone":"1"}}`
-	v := s.apply(filterOf(2, settingsOf("", "*", "c.phone")), record.Content{Value: s.encode(2, value)})
-	if said := s.doubts(t, settingsOf("", "*", "c.phone"), value); v.Unreadable == "" || !strings.Contains(said, "may have been renamed") {
-		t.Errorf("the misfit is %q, and status says %s", v.Unreadable, said)
 	}
 }

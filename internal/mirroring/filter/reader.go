@@ -16,9 +16,8 @@ type Schema interface {
 	// Vet says why readers might not all decode a payload alike. Find and Select take only what it has accepted. JSON needs none of them.
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
-	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
-	Names(yield func(field.Place, string) bool)
-	Kinds() map[field.Place]string
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+	Declared() map[string]bool
 	Defaults(name string) map[string]string
 	ToJSON(payload []byte) ([]byte, error)
 }
@@ -27,9 +26,6 @@ type Schema interface {
 type Schemas struct {
 	// Find returns nil if no schema has the tag.
 	Find func(schema.Tag) (Schema, error)
-	// Earlier returns the ids of the versions just before a schema that Find has found. It may instead return all ids of the source, and
-	// the lower ones then count as earlier.
-	Earlier func(schema.Tag) ([]int32, error)
 }
 
 // MaxHeaders bounds the headers of a record that passes. Callers may leave out all but one of the further ones.
@@ -66,8 +62,7 @@ type Reader struct {
 // running is what a Reader keeps for one filter.
 type running struct {
 	hasher        field.Hasher
-	former        field.Names // for the current record
-	earlier, kept []byte      // the last field.KeptHeader that a record had, and the one that it got
+	earlier, kept []byte // the last field.KeptHeader that a record had, and the one that it got
 	hasKept       bool
 	had, left     *field.Selection // those two headers, if the filter hashes a field that the first excludes
 }
@@ -238,7 +233,7 @@ func (v *value) selected(out []byte, s *field.Selection, x *running) (_ []byte, 
 	if v.schema == nil {
 		return v.json.Select(out[:0], s, x.hasher)
 	}
-	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, x.hasher, x.former); err != nil {
+	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, x.hasher); err != nil {
 		return nil, err
 	}
 	return append(out[:0], out[v.inHeader:]...), nil

@@ -59,19 +59,18 @@ type condition struct {
 
 // Rules are the parsed form of a filter. They don't change. The nil Rules let everything pass.
 type Rules struct {
-	format      string
-	conditions  []condition // those about the value come last
-	selects     bool        // or else whole records pass
-	value       field.Selection
-	headers     field.Selection
-	key         *field.Selection
-	hashes      bool
-	guards      bool            // a hashed field may pass as it is under another name
-	hashedNames map[string]bool // in the paths of hashed fields
-	watched     []watched
-	bits        [keptPath + 1]uint64 // of watched, by kind
-	exclusions  []string             // entries of keep that were probably meant to remove a field
-	envelope    *envelope            // nil: values are plain records. Otherwise conditions and value are about a row
+	format     string
+	conditions []condition // those about the value come last
+	selects    bool        // or else whole records pass
+	value      field.Selection
+	headers    field.Selection
+	key        *field.Selection
+	hashes     bool
+	guards     bool // a hashed field may pass as it is under another name
+	watched    []watched
+	bits       [keptPath + 1]uint64 // of watched, by kind
+	exclusions []string             // entries of keep that were probably meant to remove a field
+	envelope   *envelope            // nil: values are plain records. Otherwise conditions and value are about a row
 }
 
 // Normalize returns a filter as it is stored, from what people have typed. It is nil if it would let everything pass.
@@ -111,7 +110,7 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 	if f == nil {
 		return nil, nil
 	}
-	r := &Rules{format: f.GetFormat(), selects: len(f.GetKeep())+len(f.GetHash()) > 0, hashes: len(f.GetHash()) > 0, hashedNames: map[string]bool{}}
+	r := &Rules{format: f.GetFormat(), selects: len(f.GetKeep())+len(f.GetHash()) > 0, hashes: len(f.GetHash()) > 0}
 	switch {
 	case len(f.ProtoReflect().GetUnknown()) > 0:
 		return nil, errors.New("filter: it has settings of a newer version: upgrade")
@@ -144,7 +143,11 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 			return nil, fmt.Errorf("hash: %w", err)
 		}
 	}
-	r.guards = r.value.Guard() && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.Contains(path, "*") })
+	hashesField := slices.ContainsFunc(f.GetHash(), func(text string) bool {
+		p, err := ParseSelected(text)
+		return err == nil && len(p.Path) > 0
+	})
+	r.guards = hashesField && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.Contains(path, "*") })
 	r.watchParts(f)
 	r.exclusions = exclusionsIn(f.GetKeep())
 	if f.GetEnvelope() != "" {
@@ -208,9 +211,6 @@ func (r *Rules) addPart(text string, action field.Action) error {
 	case p.Header != "":
 		return r.headers.Add(field.Path{p.Header}, action)
 	case !p.Key:
-		for _, name := range p.Path {
-			r.hashedNames[name] = r.hashedNames[name] || action == field.Hash
-		}
 		return r.value.Add(p.Path, action)
 	case r.key != nil && r.key.Action != action:
 		return errors.New("@key is to be kept and to be hashed: choose one")

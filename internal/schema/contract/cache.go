@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -192,12 +190,6 @@ func (c *Cache) Schema(ctx context.Context, t *topic.Topic, tag schema.Tag, sinc
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, u.err)
 	}
 	return s, err
-}
-
-// IDs returns the ids of the topic's schemas for values. The list is no older than the last schema that was read of the topic.
-func (c *Cache) IDs(ctx context.Context, t *topic.Topic) ([]int32, error) {
-	l, err := c.list(ctx, t, time.Time{})
-	return slices.Sorted(maps.Keys(l.ids)), err
 }
 
 func (c *Cache) readUntil(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (Schema, error) {

@@ -54,7 +54,6 @@ func TestAFilterThatCantWaitFindsItsSchemaLater(t *testing.T) {
 	})
 }
 
-// No record has used some of the earlier schemas that a filter reads.
 func TestAFilterThatCantWaitFindsAnUnusedSchemaLater(t *testing.T) {
 	run(t, func(r *rig) {
 		r.Schemas.Store(int32(7), contracttest.Schema{Text: "ok"})

@@ -6,15 +6,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/avro"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
-	"github.com/isthmusdata/isthmus/internal/schema/formats/protobuf"
 )
 
 // filterable is a schema of Avro or Protobuf. Filters read JSON without its schema.
 type filterable interface {
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
-	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
-	Names(yield func(field.Place, string) bool)
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+	Declared() map[string]bool
 }
 
 const errNotFilterable field.Unreadable = "the value's schema is neither Avro nor Protobuf"
@@ -58,29 +57,21 @@ func (s *Schema) Defaults(name string) map[string]string {
 	return nil
 }
 
-// Kinds returns the kinds of a Protobuf schema's fields, such as string or repeated message. It returns nil for other formats.
-func (s *Schema) Kinds() map[field.Place]string {
-	if p, ok := s.parsed.(*protobuf.Schema); ok {
-		return p.Kinds()
+// Declared returns the names of the fields at all levels of a schema in Avro or Protobuf.
+func (s *Schema) Declared() map[string]bool {
+	if f, ok := s.parsed.(filterable); ok {
+		return f.Declared()
 	}
 	return nil
 }
 
-// Names yields the fields of a schema in Avro or Protobuf, once for each of their names.
-func (s *Schema) Names(yield func(field.Place, string) bool) {
-	if f, ok := s.parsed.(filterable); ok {
-		f.Names(yield)
-	}
-}
-
-// Select appends a payload of the same schema, with only what passes of one that Vet has accepted. former has the names that the fields have
-// in this schema and in earlier ones. It may be nil if no hashed field was renamed.
-func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, former field.Names) ([]byte, error) {
+// Select appends a payload of the same schema, with only what passes of one that Vet has accepted.
+func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher) ([]byte, error) {
 	f, ok := s.parsed.(filterable)
 	if !ok {
 		return nil, errNotFilterable
 	}
-	out, err := f.Select(out, payload, passes, hash, former)
+	out, err := f.Select(out, payload, passes, hash)
 	if err != nil {
 		return nil, misfit(err)
 	} else if len(out) > field.MaxBytes {

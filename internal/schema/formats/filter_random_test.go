@@ -215,7 +215,7 @@ func (j filterJudge) check(t *testing.T, payload []byte, s *field.Selection) []b
 	if line, err := j.ToJSON(payload); err == nil {
 		j.finds(t, payload, nil, tree(line))
 	}
-	out, err := j.Select(nil, payload, s, testHash, nil)
+	out, err := j.Select(nil, payload, s, testHash)
 	if isUnreadable(t, err) {
 		return nil
 	}

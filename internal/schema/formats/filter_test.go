@@ -134,7 +134,7 @@ func TestSelectExamples(t *testing.T) {
 		payload := must(s.FromJSON([]byte(c.record)))
 		must(0, s.Vet(payload))
 		for paths, want := range c.wants {
-			out, err := s.Select([]byte("tag"), payload, selection(paths), testHash, nil)
+			out, err := s.Select([]byte("tag"), payload, selection(paths), testHash)
 			got := fmt.Sprint(err)
 			if err == nil {
 				must(0, s.Vet(out[3:]))
@@ -220,7 +220,7 @@ func TestWhatAFilterWritesIsBounded(t *testing.T) {
 	} {
 		s := parsed(t, c.kind, c.text)
 		must(0, s.Vet(c.payload))
-		if _, err := s.Select(nil, c.payload, selection(c.paths), func([]byte) (d field.Digest) { return d }, nil); !errors.Is(err, c.want) {
+		if _, err := s.Select(nil, c.payload, selection(c.paths), func([]byte) (d field.Digest) { return d }); !errors.Is(err, c.want) {
 			t.Errorf("%.100s: got %v, want %v", c.text, err, c.want)
 		}
 	}

@@ -32,7 +32,7 @@ func (k *Kept) Of(header []byte, s *Schema, payload []byte) *field.Selection {
 	if passes == nil || s.Vet(payload) != nil {
 		return nil
 	}
-	if again, misfit := s.Select(nil, payload, passes, nil, nil); misfit != nil || !bytes.Equal(again, payload) {
+	if again, misfit := s.Select(nil, payload, passes, nil); misfit != nil || !bytes.Equal(again, payload) {
 		return nil
 	}
 	return passes

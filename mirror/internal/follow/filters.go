@@ -90,7 +90,6 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 		return err
 	}
 	var arrived bool // an awaited schema was found
-	var learnt bool  // a filter has got one step further through a schema's previous versions
 	schemas := filter.Schemas{
 		Find: func(tag schema.Tag) (s filter.Schema, _ error) {
 			err := wait(tag, func(ctx context.Context, since time.Time) (err error) {
@@ -99,14 +98,6 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 			})
 			arrived = arrived || (s != nil && slices.ContainsFunc(earlier, func(x awaitedSchema) bool { return x.tag == tag }))
 			return s, err
-		},
-		Earlier: func(tag schema.Tag) (ids []int32, _ error) {
-			err := wait(tag, func(ctx context.Context, _ time.Time) (err error) {
-				ids, err = f.deps.EarlierSchemas(ctx, source, tag)
-				return err
-			})
-			learnt = learnt || err == nil
-			return ids, err
 		},
 	}
 	rows.Sift(got, sieves, j.checker, schemas, func() {
@@ -122,7 +113,7 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 		one.pass.awaited = cmp.Or(awaited, one.pass.awaited)
 		// A filter may need a fetch for each of many schemas, so its pauses must not grow while it gets further. An id that the registry
 		// doesn't know is no progress.
-		if one.sieve != nil && one.valid() && (learnt || (arrived && one.sieve.Advanced())) {
+		if one.sieve != nil && one.valid() && arrived && one.sieve.Advanced() {
 			one.cursor.reading = trouble{}
 		}
 	}

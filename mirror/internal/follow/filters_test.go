@@ -207,28 +207,14 @@ func (r *rig) slowRegistry() {
 		}
 		return s, nil
 	}
-	r.f.deps.EarlierSchemas = func(ctx context.Context, _ *mirrorpb.Source, tag schema.Tag) ([]int32, error) {
-		if err := await(ctx, tag.ID); err != nil || tag.ID == 1 {
-			return nil, err
-		}
-		return []int32{tag.ID - 1}, nil
-	}
-}
-
-const hashSecret = "0123456789abcdef0123456789abcdef"
-
-func hashBesideStar() *mirrorpb.Filter {
-	return &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"*"}, Hash: []string{"a"}, SecretFingerprint: filter.Secret(hashSecret).Fingerprint()}
 }
 
 func TestAFilterThatIsStuckAfterAGapReportsItsFault(t *testing.T) {
 	scenario(t, func(r *rig) {
-		r.slowRegistry()
-		r.f.deps.EarlierSchemas = func(context.Context, *mirrorpb.Source, schema.Tag) ([]int32, error) {
+		r.f.deps.Schema = func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error) {
 			return nil, context.DeadlineExceeded
 		}
-		r.agentFile("filters: {secret: " + hashSecret + "}")
-		m := r.filtered(0, hashBesideStar())
+		m := r.filtered(0, &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}})
 		r.kafka.logs[0].end += 5
 		r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, 1), 2, 'x')})
 		r.pass(time.Minute)
@@ -238,26 +224,15 @@ func TestAFilterThatIsStuckAfterAGapReportsItsFault(t *testing.T) {
 
 func TestPausesDontGrowWhileSchemasArrive(t *testing.T) {
 	const versions = 30
-	for name, c := range map[string]struct {
-		filter  *mirrorpb.Filter
-		records int32
-	}{
-		"each record has another schema":   {&mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}}, versions},
-		"a hash needs all earlier schemas": {hashBesideStar(), 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			scenario(t, func(r *rig) {
-				r.slowRegistry()
-				r.agentFile("filters: {secret: " + hashSecret + "}")
-				m := r.filtered(0, c.filter)
-				for i := range c.records {
-					r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, versions-i), 2, 'x')})
-				}
-				r.pass(time.Minute)
-				r.expect(len(m.offsets[0]) == int(c.records), "the mirror has %d of %d records: %v", len(m.offsets[0]), c.records, m.progress)
-			})
-		})
-	}
+	scenario(t, func(r *rig) {
+		r.slowRegistry()
+		m := r.filtered(0, &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}})
+		for i := range int32(versions) {
+			r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, versions-i), 2, 'x')})
+		}
+		r.pass(time.Minute)
+		r.expect(len(m.offsets[0]) == versions, "the mirror has %d of %d records: %v", len(m.offsets[0]), versions, m.progress)
+	})
 }
 
 func TestARefusalForSchemasNamesTheLimits(t *testing.T) {

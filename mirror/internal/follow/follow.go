@@ -47,10 +47,9 @@ type Deps struct {
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 
-	SchemaDoubts   map[string]func() error
-	Schema         func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
-	EarlierSchemas func(context.Context, *mirrorpb.Source, schema.Tag) ([]int32, error)
-	Filters        *source.Filters
+	SchemaDoubts map[string]func() error
+	Schema       func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
+	Filters      *source.Filters
 }
 
 // Kafka is what a Follower needs from a Kafka cluster. remote.Cluster implements it.

@@ -196,7 +196,7 @@ func (t Trial) schemas(ctx context.Context, d *decoder) filter.Schemas {
 			return nil, fmt.Errorf("read the schema of a record: %w", err)
 		}
 	}
-	return filter.Schemas{Find: find, Earlier: func(schema.Tag) ([]int32, error) { return k.IDs, nil }}
+	return filter.Schemas{Find: find}
 }
 
 func contentOf(r *kgo.Record) record.Content {

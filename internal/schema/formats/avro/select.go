@@ -3,7 +3,6 @@ package avro
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"slices"
 	"strconv"
 
 	fields "github.com/isthmusdata/isthmus/internal/field"
@@ -11,15 +10,15 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher, former fields.Names) ([]byte, error) {
-	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, former, stepsFor(payload)}
+func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher) ([]byte, error) {
+	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, stepsFor(payload)}
 	err := w.value(s, passes)
 	return w.out, err
 }
 
-// Names yields the fields of all records in the schema, with their names and with their aliases.
-func (s *Schema) Names(yield func(fields.Place, string) bool) {
-	seen := map[*Schema]bool{nil: true}
+// Declared returns the names of the fields of all records in the schema.
+func (s *Schema) Declared() map[string]bool {
+	names, seen := map[string]bool{}, map[*Schema]bool{nil: true}
 	for left := []*Schema{s}; len(left) > 0; left = left[1:] {
 		next := left[0]
 		if seen[next] {
@@ -27,22 +26,17 @@ func (s *Schema) Names(yield func(fields.Place, string) bool) {
 		}
 		seen[next], left = true, append(append(left, next.item), next.branches...)
 		for _, f := range next.fields {
-			left = append(left, f.schema)
-			for _, name := range append([]string{f.name}, f.aliases...) {
-				if !yield(fields.Place{Name: f.name}, name) {
-					return
-				}
-			}
+			names[f.name], left = true, append(left, f.schema)
 		}
 	}
+	return names
 }
 
 type selector struct {
-	from   decoder
-	out    []byte
-	hash   fields.Hasher
-	former fields.Names
-	steps  int // left, for aliases and blanks. A blank may have another branch than the value that it replaces, and so be far larger
+	from  decoder
+	out   []byte
+	hash  fields.Hasher
+	steps int // left, for blanks. A blank may have another branch than the value that it replaces, and so be far larger
 }
 
 func (w *selector) long(n int64) { w.out = binary.AppendVarint(w.out, n) }
@@ -82,30 +76,8 @@ func (w *selector) value(s *Schema, passes *fields.Selection) error {
 }
 
 func (w *selector) record(s *Schema, passes *fields.Selection) error {
-	var aliases []string
-	for i := 0; len(passes.Guarded) > 0 && i < len(s.fields); i++ {
-		aliases = append(aliases, s.fields[i].aliases...)
-	}
-	if w.steps -= len(passes.Guarded) * len(aliases); w.steps < 0 {
-		return bounded.Costly
-	}
-	for _, name := range passes.Guarded {
-		if _, has := s.places[name]; !has && !slices.Contains(aliases, name) {
-			return passes.Lacks(name)
-		}
-	}
 	for i := range s.fields {
-		f := &s.fields[i]
-		had := f.aliases
-		if w.former != nil && len(passes.Guarded) > 0 {
-			had = w.former[fields.Place{Name: f.name}]
-			if w.steps -= len(passes.Guarded) * len(had); w.steps < 0 {
-				return bounded.Costly
-			}
-		}
-		if inner, err := passes.OfRenamed(f.name, had...); err != nil {
-			return err
-		} else if err := w.value(f.schema, inner); err != nil {
+		if err := w.value(s.fields[i].schema, passes.Of(s.fields[i].name)); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package protobuf
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -14,51 +13,31 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, former field.Names) ([]byte, error) {
+func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher) ([]byte, error) {
 	m, body, err := s.Message(payload)
 	if err != nil {
 		return nil, err
 	}
-	w := selector{append(out, payload[:len(payload)-len(body)]...), hash, former, 4096 + 64*len(payload)}
+	w := selector{append(out, payload[:len(payload)-len(body)]...), hash, 4096 + 64*len(payload)}
 	err = w.fields(s.planOf(m), body, passes)
 	return w.out, err
 }
 
-// Names yields the fields of all messages that a record can have.
-func (s *Schema) Names(yield func(field.Place, string) bool) {
+// Declared returns the names of the fields of all messages that a record can have.
+func (s *Schema) Declared() map[string]bool {
+	names := map[string]bool{}
 	for _, p := range s.plans {
 		for i := range p.slots {
-			if !yield(p.place(i), p.slots[i].name) {
-				return
-			}
+			names[p.slots[i].name] = true
 		}
 	}
-}
-
-// Kinds returns the kind of each field that Names yields. It has no names of messages and enums, because those may change.
-func (s *Schema) Kinds() map[field.Place]string {
-	kinds := map[field.Place]string{}
-	for _, p := range s.plans {
-		for i := range p.slots {
-			kind := p.slots[i].of.Kind().String()
-			if p.slots[i].list {
-				kind = "repeated " + kind
-			}
-			kinds[p.place(i)] = kind
-		}
-	}
-	return kinds
-}
-
-func (p *plan) place(i int) field.Place {
-	return field.Place{Name: string(p.of.FullName()), Number: int32(p.numbers[i])}
+	return names
 }
 
 type selector struct {
-	out    []byte
-	hash   field.Hasher
-	former field.Names
-	steps  int // left, for named fields. Each message costs them all, however short it is
+	out   []byte
+	hash  field.Hasher
+	steps int // left, for named fields. Each message costs them all, however short it is
 }
 
 // fields writes the content of a message that is printed by its fields.
@@ -69,10 +48,7 @@ func (w *selector) fields(p *plan, body []byte, passes *field.Selection) error {
 	if w.steps -= len(passes.Fields); w.steps < 0 {
 		return bounded.Costly
 	}
-	passes, misfit := w.follow(p, passes)
-	if misfit != nil {
-		return misfit
-	}
+	var misfit error
 	for name, inner := range passes.Fields {
 		if s := p.named(name); s != nil {
 			if err := s.suits(inner); err != nil && (misfit == nil || err.Error() < misfit.Error()) { // the same one each time
@@ -95,36 +71,6 @@ func (w *selector) fields(p *plan, body []byte, passes *field.Selection) error {
 		}
 	}
 	return nil
-}
-
-// follow returns a selection in which the hashed fields have the names that their numbers have in a message.
-func (w *selector) follow(p *plan, passes *field.Selection) (*field.Selection, error) {
-	if len(passes.Guarded) == 0 {
-		return passes, nil
-	}
-	followed := passes
-	var renamed []string
-	for i := 0; w.former != nil && i < len(p.slots); i++ {
-		name, had := p.slots[i].name, w.former[p.place(i)]
-		if w.steps -= 1 + len(had)*len(passes.Guarded); w.steps < 0 {
-			return nil, bounded.Costly
-		}
-		renamed = append(renamed, had...)
-		if inner, err := passes.OfRenamed(name, had...); err != nil {
-			return nil, err
-		} else if inner != passes.Of(name) {
-			if followed == passes {
-				followed = &field.Selection{Rest: true, Fields: maps.Clone(passes.Fields)}
-			}
-			followed.Fields[name] = inner
-		}
-	}
-	for _, name := range passes.Guarded {
-		if p.named(name) == nil && !slices.Contains(renamed, name) {
-			return nil, passes.Lacks(name)
-		}
-	}
-	return followed, nil
 }
 
 // implicit reports whether readers can't tell a field's zero from its absence.
