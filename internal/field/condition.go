@@ -37,8 +37,8 @@ type Value struct {
 type Condition struct {
 	Field    string // as it was written
 	Path     Path
-	operator string    // in is stored as =
-	operands []operand // several only for in
+	operator string // in is stored as =
+	values   values // several only for in
 }
 
 type operand struct {
@@ -57,26 +57,26 @@ var (
 // ParseCondition reads FIELD=VALUE, the same with !=, <, <=, > or >=, or FIELD in VALUE,VALUE.
 func ParseCondition(text string) (c Condition, err error) {
 	if parts := membership.FindStringSubmatch(text); parts != nil {
-		c.Field, c.operator, c.operands = parts[1], "=", parseList(parts[2])
+		c.Field, c.operator, c.values = parts[1], "=", valuesOf(splitList(parts[2]))
 	} else if parts := comparison.FindStringSubmatch(text); parts != nil {
-		c.Field, c.operator, c.operands = parts[1], strings.Replace(parts[2], "==", "=", 1), []operand{parseOperand(parts[3])}
+		c.Field, c.operator, c.values = parts[1], strings.Replace(parts[2], "==", "=", 1), valuesOf(parts[3:])
 	} else {
 		return c, fmt.Errorf("%q is not a comparison: write it as in user.id=42, 'region in eu,uk' or 'amount>100', with quotes around < and >", text)
 	}
 	c.Field = strings.TrimSpace(c.Field)
-	if c.Path, err = ParsePath(c.Field); err == nil && c.orders() && !c.operands[0].numeric {
+	if c.Path, err = ParsePath(c.Field); err == nil && c.orders() && !c.values.first.numeric {
 		err = fmt.Errorf("%q: %s compares numbers, such as 100 or 2.5", text, c.operator)
 	}
 	return c, err
 }
 
-func parseList(text string) (list []operand) {
+func splitList(text string) (list []string) {
 	if n := len(text); n > 1 && ((text[0] == '(' && text[n-1] == ')') || (text[0] == '[' && text[n-1] == ']')) {
 		text = text[1 : n-1]
 	}
 	for more := true; more; {
 		item := firstItem.FindStringSubmatch(text)
-		list, text, more = append(list, parseOperand(item[1])), text[len(item[0]):], item[2] != ""
+		list, text, more = append(list, item[1]), text[len(item[0]):], item[2] != ""
 	}
 	return list
 }
@@ -97,7 +97,7 @@ func (c Condition) Operator() string { return c.operator }
 
 // Numeric reports whether the condition compares with a number.
 func (c Condition) Numeric() bool {
-	return slices.ContainsFunc(c.operands, func(o operand) bool { return o.numeric })
+	return slices.ContainsFunc(c.values.sorted, func(text string) bool { return parseOperand(text).numeric })
 }
 
 func (c Condition) orders() bool { return c.operator[0] == '<' || c.operator[0] == '>' }
@@ -113,8 +113,8 @@ func (c Condition) Unambiguous() error {
 	if slices.Contains(c.Path, "*") {
 		return fmt.Errorf("%s names several fields, and a condition is about one", c.Field)
 	}
-	for _, o := range c.operands {
-		if !o.quoted && ambiguous.MatchString(o.text) {
+	for _, text := range c.values.sorted {
+		if o := parseOperand(text); !o.quoted && ambiguous.MatchString(o.text) {
 			// The advice doesn't repeat the value. Pasted in double quotes, it would be the mistake that is refused here.
 			return fmt.Errorf("the value %q is ambiguous: write one plain value in each condition, as in '%s%sA', or a list as in '%[2]s in A,B'. "+
 				`A value that has spaces, commas or quotes needs double quotes, as in '%[2]s%[3]s"Acme, Inc."'`, o.text, c.Field, c.operator)
@@ -128,11 +128,11 @@ func (c Condition) Holds(v Value) bool {
 	if v.Kind == Missing {
 		return false
 	}
-	equal := slices.ContainsFunc(c.operands, func(o operand) bool { return o.equals(v) })
+	equal := c.values.set().has(v)
 	if !c.orders() {
 		return equal == (c.operator == "=")
 	}
-	o := c.operands[0]
+	o := c.values.first
 	n, err := strconv.ParseFloat(string(v.Text), 64) // amounts are often strings
 	switch {
 	case err != nil:
@@ -154,29 +154,17 @@ func exactly(text string) (n *big.Rat) {
 	return n
 }
 
-func (o operand) equals(v Value) bool {
-	if o.quoted && v.Kind != String {
-		return false
-	}
-	if same := string(v.Text) == o.text; same || !o.numeric || v.Kind != Number {
-		return same
-	}
-	// 2.50 equals 2.5. From 2^53 on, different ids map to the same float, so their digits are compared.
-	n, err := strconv.ParseFloat(string(v.Text), 64)
-	return err == nil && n == o.number && math.Abs(n) < 1<<53
-}
-
 // Judge is Holds for those who must not guess. A null counts as missing unless the condition asks for it. ok is false for a value of
 // another type than the condition expects.
 func (c *Condition) Judge(v Value) (holds, ok bool) {
 	switch {
-	case v.Kind == String && len(c.operands) == 1 && c.operator == "=": // the most common case, for speed
-		return string(v.Text) == c.operands[0].text, true
+	case v.Kind == String && len(c.values.sorted) == 1 && c.operator == "=": // the most common case, for speed
+		return string(v.Text) == c.values.first.text, true
 	case v.Kind == Missing:
 		return false, true
 	case v.Kind == Null:
 		return c.operator == "=" && c.Holds(Value{Null, []byte("null")}), true
-	case v.Kind == Composite, v.Kind != String && !slices.ContainsFunc(c.operands, func(o operand) bool { return o.suits(v.Kind) }):
+	case v.Kind == Composite, v.Kind != String && !c.values.set().suits[v.Kind]:
 		return false, false
 	case c.orders() && v.Kind == String && !parseOperand(string(v.Text)).numeric:
 		return false, false
@@ -184,12 +172,7 @@ func (c *Condition) Judge(v Value) (holds, ok bool) {
 	return c.Holds(v), true
 }
 
-// suits reports whether an operand can be compared with a number, a boolean or binary data.
-func (o operand) suits(k Kind) bool {
-	return !o.quoted && (o.text == "null" || (k == Number && o.numeric) || (k == Bool && (o.text == "true" || o.text == "false")))
-}
-
 // Implies reports whether other, about the same field, holds whenever c does. It knows equal conditions, and shorter lists.
 func (c Condition) Implies(other Condition) bool {
-	return c.operator == other.operator && !slices.ContainsFunc(c.operands, func(o operand) bool { return !slices.Contains(other.operands, o) })
+	return c.operator == other.operator && c.values.within(other.values)
 }

@@ -24,22 +24,23 @@ func valueOf(json string) Value {
 
 func TestJudge(t *testing.T) {
 	for text, want := range map[string][3]string{ // values that meet it, that don't, and that can't be judged
-		"a=acme":                {`"acme"`, `"Acme" "acme2" null`, `1 true ["acme"] {}`},
-		"a != internal":         {`"acme" ""`, `"internal" null`, `1 ["internal"]`},
-		"a==42":                 {`42 42.0 4.2e1 "42"`, `43 "42.0"`, `true`},
-		`a="42"`:                {`"42"`, `"43"`, `42`},
-		"a=null":                {`null "null"`, `1 false "x"`, `{}`},
-		"a!=null":               {`1 "x" true`, `null`, `[]`},
-		"a=true":                {`true "true"`, `false`, `1`},
-		"a>=100":                {`100 1e3 "100.5"`, `99.9 "-1" null`, `"many" "NaN" true`},
-		"a<9007199254740993":    {`9007199254740992`, `9007199254740993`, ``},
-		"a>=9007199254740996":   {`9007199254740996.0 9.007199254740996e15 "9007199254740997"`, `9007199254740995.5 "9007199254740995"`, ``},
-		"a<9223372036854775809": {`9223372036854775808`, `9223372036854775809.0 9223372036854775810`, ``},
-		"a=9007199254740993":    {`9007199254740993`, `9007199254740992`, ``},
-		"a in eu,uk":            {`"eu" "uk"`, `"us" "eu,uk" null`, `1`},
-		`a IN ( 1 , "x=,y" )`:   {`1 1.0 "x=,y"`, `2 "x="`, `true`},
-		" a in [null,eu]\r\n":   {`null "eu"`, `"us"`, ``},
-		`a="logged-in,in,away"`: {`"logged-in,in,away"`, `"away"`, ``},
+		"a=acme":                        {`"acme"`, `"Acme" "acme2" null`, `1 true ["acme"] {}`},
+		"a != internal":                 {`"acme" ""`, `"internal" null`, `1 ["internal"]`},
+		"a==42":                         {`42 42.0 4.2e1 "42"`, `43 "42.0"`, `true`},
+		`a="42"`:                        {`"42"`, `"43"`, `42`},
+		"a=null":                        {`null "null"`, `1 false "x"`, `{}`},
+		"a!=null":                       {`1 "x" true`, `null`, `[]`},
+		"a=true":                        {`true "true"`, `false`, `1`},
+		"a>=100":                        {`100 1e3 "100.5"`, `99.9 "-1" null`, `"many" "NaN" true`},
+		"a<9007199254740993":            {`9007199254740992`, `9007199254740993`, ``},
+		"a>=9007199254740996":           {`9007199254740996.0 9.007199254740996e15 "9007199254740997"`, `9007199254740995.5 "9007199254740995"`, ``},
+		"a<9223372036854775809":         {`9223372036854775808`, `9223372036854775809.0 9223372036854775810`, ``},
+		"a=9007199254740993":            {`9007199254740993`, `9007199254740992`, ``},
+		`a in 7,"8",0,9007199254740993`: {`7 7.0 7e0 "7" "8" -0 9007199254740993`, `8 "7.0" 70 9007199254740992`, `true`},
+		"a in eu,uk":                    {`"eu" "uk"`, `"us" "eu,uk" null`, `1`},
+		`a IN ( 1 , "x=,y" )`:           {`1 1.0 "x=,y"`, `2 "x="`, `true`},
+		" a in [null,eu]\r\n":           {`null "eu"`, `"us"`, ``},
+		`a="logged-in,in,away"`:         {`"logged-in,in,away"`, `"away"`, ``},
 	} {
 		c, err := ParseCondition(text)
 		if err != nil || c.Unambiguous() != nil || c.Field != "a" {
@@ -100,5 +101,17 @@ func TestDeepSelectionsAreComparedInOnePass(t *testing.T) {
 	}
 	if got, _ := kept.Beyond(&hashed); got != path.String() {
 		t.Errorf("the kept path is %q", got)
+	}
+}
+
+func TestAListImpliesALongerOne(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"a in 3,1", "a in 1,2,3"}: true, {"a=2", "a in 3,2,2"}: true, {`a="\u0041"`, `a in B,"A"`}: true,
+		{"a in 1,4", "a in 1,2,3"}: false, {"a=1", `a in "1",2`}: false, {"a!=1", "a in 1,2"}: false,
+	} {
+		c, _ := ParseCondition(pair[0])
+		if other, _ := ParseCondition(pair[1]); c.Implies(other) != want {
+			t.Errorf("%q: want %t", pair, want)
+		}
 	}
 }
