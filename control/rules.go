@@ -95,4 +95,5 @@ package control
 //	   The end of a transaction ends the wait for its refused batches.
 //	   A share switches to encrypted segments when its agents can read them, and the segment table keeps their secrets.
 //	   Until then, no further group gets a grant to read a part of it.
+//	   A mirror copies its source again when its filter hides something, or when the source turns compaction on. It stores its start.
 const Rules = 18

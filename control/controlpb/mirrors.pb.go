@@ -229,13 +229,15 @@ func (*ChangeMirrorRequest_Follow) isChangeMirrorRequest_Change() {}
 func (*ChangeMirrorRequest_Pattern) isChangeMirrorRequest_Change() {}
 
 // NewerMirrorChange has a change with starts or an envelope. A leader before rules 14 would ignore those, and let more pass than was meant.
-// It refuses this kind of change.
+// It refuses this kind of change. A leader before rules 18 would ignore a start in time or the history, and refuses the last two fields.
 type NewerMirrorChange struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Create        *CreateMirror          `protobuf:"bytes,1,opt,name=create,proto3" json:"create,omitempty"`
-	Alter         *AlterMirror           `protobuf:"bytes,2,opt,name=alter,proto3" json:"alter,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Create          *CreateMirror          `protobuf:"bytes,1,opt,name=create,proto3" json:"create,omitempty"`
+	Alter           *AlterMirror           `protobuf:"bytes,2,opt,name=alter,proto3" json:"alter,omitempty"`
+	CreateWithStart *CreateMirror          `protobuf:"bytes,3,opt,name=create_with_start,json=createWithStart,proto3" json:"create_with_start,omitempty"`
+	AlterRecords    *AlterMirror           `protobuf:"bytes,4,opt,name=alter_records,json=alterRecords,proto3" json:"alter_records,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NewerMirrorChange) Reset() {
@@ -282,6 +284,20 @@ func (x *NewerMirrorChange) GetAlter() *AlterMirror {
 	return nil
 }
 
+func (x *NewerMirrorChange) GetCreateWithStart() *CreateMirror {
+	if x != nil {
+		return x.CreateWithStart
+	}
+	return nil
+}
+
+func (x *NewerMirrorChange) GetAlterRecords() *AlterMirror {
+	if x != nil {
+		return x.AlterRecords
+	}
+	return nil
+}
+
 // CreateMirror needs the group's grants to produce to the mirror and to fetch a source in this cluster. It must have agreed to both.
 type CreateMirror struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -293,6 +309,7 @@ type CreateMirror struct {
 	Seen          *mirrorpb.Answer       `protobuf:"bytes,6,opt,name=seen,proto3" json:"seen,omitempty"`                                // of a source at Kafka, with this topic alone
 	Starts        []int64                `protobuf:"varint,7,rep,packed,name=starts,proto3" json:"starts,omitempty"`                    // by partition, the first offset to copy. Further partitions begin at their log starts. From rules 14 on
 	ForPartner    bool                   `protobuf:"varint,8,opt,name=for_partner,json=forPartner,proto3" json:"for_partner,omitempty"` // from rules 18 on
+	Start         int64                  `protobuf:"varint,9,opt,name=start,proto3" json:"start,omitempty"`                             // the time at which it starts; -1: now. Without starts, agents find the offsets. From rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -383,13 +400,25 @@ func (x *CreateMirror) GetForPartner() bool {
 	return false
 }
 
+func (x *CreateMirror) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
 type AlterMirror struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	Settings      *mirrorpb.Settings     `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
-	Was           *mirrorpb.Settings     `protobuf:"bytes,3,opt,name=was,proto3" json:"was,omitempty"`                                        // the change is refused if the mirror has other settings by now
-	Trim          bool                   `protobuf:"varint,4,opt,name=trim,proto3" json:"trim,omitempty"`                                     // delete the records that it has so far
-	HidesNothing  bool                   `protobuf:"varint,5,opt,name=hides_nothing,json=hidesNothing,proto3" json:"hides_nothing,omitempty"` // set by the leader, from rules 17 on: the new filter shows all that the one in was shows
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Topic        string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Settings     *mirrorpb.Settings     `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
+	Was          *mirrorpb.Settings     `protobuf:"bytes,3,opt,name=was,proto3" json:"was,omitempty"`                                        // the change is refused if the mirror has other settings by now
+	Trim         bool                   `protobuf:"varint,4,opt,name=trim,proto3" json:"trim,omitempty"`                                     // delete the records that it has so far
+	HidesNothing bool                   `protobuf:"varint,5,opt,name=hides_nothing,json=hidesNothing,proto3" json:"hides_nothing,omitempty"` // set by the leader, from rules 17 on: the new filter shows all that the one in was shows
+	// From rules 18 on. A filter that hides anything applies to the old records too, unless they are trimmed: the source is copied again.
+	History       bool  `protobuf:"varint,6,opt,name=history,proto3" json:"history,omitempty"`                         // copy again in any case, even if old records then show more
+	DeleteRows    bool  `protobuf:"varint,7,opt,name=delete_rows,json=deleteRows,proto3" json:"delete_rows,omitempty"` // even if a table then loses rows that its source no longer has
+	Widens        bool  `protobuf:"varint,8,opt,name=widens,proto3" json:"widens,omitempty"`                           // set by the leader: the new filter may tell readers more than the one in was
+	Start         int64 `protobuf:"varint,9,opt,name=start,proto3" json:"start,omitempty"`                             // a later start, which deletes the records before it; -1: now
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -457,6 +486,34 @@ func (x *AlterMirror) GetHidesNothing() bool {
 		return x.HidesNothing
 	}
 	return false
+}
+
+func (x *AlterMirror) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
+}
+
+func (x *AlterMirror) GetDeleteRows() bool {
+	if x != nil {
+		return x.DeleteRows
+	}
+	return false
+}
+
+func (x *AlterMirror) GetWidens() bool {
+	if x != nil {
+		return x.Widens
+	}
+	return false
+}
+
+func (x *AlterMirror) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
 }
 
 // PromoteMirrors makes all the mirrors ordinary topics, or none. The code is 19 if one is behind or a transaction is open.
@@ -1316,10 +1373,12 @@ const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\apattern\x18\n" +
 	" \x01(\v2\x1e.isthmus.control.v1.PutPatternH\x00R\apattern\x12\x14\n" +
 	"\x05purge\x18\a \x01(\bR\x05purgeB\b\n" +
-	"\x06change\"\x84\x01\n" +
+	"\x06change\"\x98\x02\n" +
 	"\x11NewerMirrorChange\x128\n" +
 	"\x06create\x18\x01 \x01(\v2 .isthmus.control.v1.CreateMirrorR\x06create\x125\n" +
-	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorR\x05alter\"\x89\x02\n" +
+	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorR\x05alter\x12L\n" +
+	"\x11create_with_start\x18\x03 \x01(\v2 .isthmus.control.v1.CreateMirrorR\x0fcreateWithStart\x12D\n" +
+	"\ralter_records\x18\x04 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorR\falterRecords\"\x9f\x02\n" +
 	"\fCreateMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x14\n" +
@@ -1329,13 +1388,19 @@ const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\x04seen\x18\x06 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\x04seen\x12\x16\n" +
 	"\x06starts\x18\a \x03(\x03R\x06starts\x12\x1f\n" +
 	"\vfor_partner\x18\b \x01(\bR\n" +
-	"forPartner\"\xc4\x01\n" +
+	"forPartner\x12\x14\n" +
+	"\x05start\x18\t \x01(\x03R\x05start\"\xad\x02\n" +
 	"\vAlterMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x127\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1b.isthmus.mirror.v1.SettingsR\bsettings\x12-\n" +
 	"\x03was\x18\x03 \x01(\v2\x1b.isthmus.mirror.v1.SettingsR\x03was\x12\x12\n" +
 	"\x04trim\x18\x04 \x01(\bR\x04trim\x12#\n" +
-	"\rhides_nothing\x18\x05 \x01(\bR\fhidesNothing\"W\n" +
+	"\rhides_nothing\x18\x05 \x01(\bR\fhidesNothing\x12\x18\n" +
+	"\ahistory\x18\x06 \x01(\bR\ahistory\x12\x1f\n" +
+	"\vdelete_rows\x18\a \x01(\bR\n" +
+	"deleteRows\x12\x16\n" +
+	"\x06widens\x18\b \x01(\bR\x06widens\x12\x14\n" +
+	"\x05start\x18\t \x01(\x03R\x05start\"W\n" +
 	"\x0ePromoteMirrors\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12-\n" +
 	"\x04seen\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\x04seen\"\x7f\n" +
@@ -1454,37 +1519,39 @@ var file_control_controlpb_mirrors_proto_depIdxs = []int32{
 	8,  // 7: isthmus.control.v1.ChangeMirrorRequest.pattern:type_name -> isthmus.control.v1.PutPattern
 	2,  // 8: isthmus.control.v1.NewerMirrorChange.create:type_name -> isthmus.control.v1.CreateMirror
 	3,  // 9: isthmus.control.v1.NewerMirrorChange.alter:type_name -> isthmus.control.v1.AlterMirror
-	18, // 10: isthmus.control.v1.CreateMirror.settings:type_name -> isthmus.mirror.v1.Settings
-	19, // 11: isthmus.control.v1.CreateMirror.seen:type_name -> isthmus.mirror.v1.Answer
-	18, // 12: isthmus.control.v1.AlterMirror.settings:type_name -> isthmus.mirror.v1.Settings
-	18, // 13: isthmus.control.v1.AlterMirror.was:type_name -> isthmus.mirror.v1.Settings
-	19, // 14: isthmus.control.v1.PromoteMirrors.seen:type_name -> isthmus.mirror.v1.Answer
-	19, // 15: isthmus.control.v1.ImportPositions.seen:type_name -> isthmus.mirror.v1.Answer
-	20, // 16: isthmus.control.v1.FailOverMirrors.seen:type_name -> isthmus.mirror.v1.Progress
-	21, // 17: isthmus.control.v1.PutPattern.pattern:type_name -> isthmus.mirror.v1.Pattern
-	22, // 18: isthmus.control.v1.ListMirrorsResponse.mirrors:type_name -> isthmus.mirror.v1.Status
-	12, // 19: isthmus.control.v1.ListMirrorsResponse.groups:type_name -> isthmus.control.v1.MirrorGroup
-	23, // 20: isthmus.control.v1.ListMirrorsResponse.followed:type_name -> isthmus.mirror.v1.SourceStatus
-	24, // 21: isthmus.control.v1.AskSourceRequest.question:type_name -> isthmus.mirror.v1.Question
-	19, // 22: isthmus.control.v1.AskSourceResponse.answer:type_name -> isthmus.mirror.v1.Answer
-	25, // 23: isthmus.control.v1.PollMirrorsRequest.report:type_name -> isthmus.mirror.v1.Report
-	26, // 24: isthmus.control.v1.PollMirrorsResponse.work:type_name -> isthmus.mirror.v1.Work
-	0,  // 25: isthmus.control.v1.MirrorsCommand.change:type_name -> isthmus.control.v1.ChangeMirrorRequest
-	20, // 26: isthmus.control.v1.MirrorsCommand.progress:type_name -> isthmus.mirror.v1.Progress
-	27, // 27: isthmus.control.v1.MirrorsCommand.followed:type_name -> isthmus.mirror.v1.SourceReport
-	0,  // 28: isthmus.control.v1.MirrorsService.ChangeMirror:input_type -> isthmus.control.v1.ChangeMirrorRequest
-	10, // 29: isthmus.control.v1.MirrorsService.ListMirrors:input_type -> isthmus.control.v1.ListMirrorsRequest
-	13, // 30: isthmus.control.v1.MirrorsService.AskSource:input_type -> isthmus.control.v1.AskSourceRequest
-	15, // 31: isthmus.control.v1.MirrorsService.PollMirrors:input_type -> isthmus.control.v1.PollMirrorsRequest
-	9,  // 32: isthmus.control.v1.MirrorsService.ChangeMirror:output_type -> isthmus.control.v1.ChangeMirrorResponse
-	11, // 33: isthmus.control.v1.MirrorsService.ListMirrors:output_type -> isthmus.control.v1.ListMirrorsResponse
-	14, // 34: isthmus.control.v1.MirrorsService.AskSource:output_type -> isthmus.control.v1.AskSourceResponse
-	16, // 35: isthmus.control.v1.MirrorsService.PollMirrors:output_type -> isthmus.control.v1.PollMirrorsResponse
-	32, // [32:36] is the sub-list for method output_type
-	28, // [28:32] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	2,  // 10: isthmus.control.v1.NewerMirrorChange.create_with_start:type_name -> isthmus.control.v1.CreateMirror
+	3,  // 11: isthmus.control.v1.NewerMirrorChange.alter_records:type_name -> isthmus.control.v1.AlterMirror
+	18, // 12: isthmus.control.v1.CreateMirror.settings:type_name -> isthmus.mirror.v1.Settings
+	19, // 13: isthmus.control.v1.CreateMirror.seen:type_name -> isthmus.mirror.v1.Answer
+	18, // 14: isthmus.control.v1.AlterMirror.settings:type_name -> isthmus.mirror.v1.Settings
+	18, // 15: isthmus.control.v1.AlterMirror.was:type_name -> isthmus.mirror.v1.Settings
+	19, // 16: isthmus.control.v1.PromoteMirrors.seen:type_name -> isthmus.mirror.v1.Answer
+	19, // 17: isthmus.control.v1.ImportPositions.seen:type_name -> isthmus.mirror.v1.Answer
+	20, // 18: isthmus.control.v1.FailOverMirrors.seen:type_name -> isthmus.mirror.v1.Progress
+	21, // 19: isthmus.control.v1.PutPattern.pattern:type_name -> isthmus.mirror.v1.Pattern
+	22, // 20: isthmus.control.v1.ListMirrorsResponse.mirrors:type_name -> isthmus.mirror.v1.Status
+	12, // 21: isthmus.control.v1.ListMirrorsResponse.groups:type_name -> isthmus.control.v1.MirrorGroup
+	23, // 22: isthmus.control.v1.ListMirrorsResponse.followed:type_name -> isthmus.mirror.v1.SourceStatus
+	24, // 23: isthmus.control.v1.AskSourceRequest.question:type_name -> isthmus.mirror.v1.Question
+	19, // 24: isthmus.control.v1.AskSourceResponse.answer:type_name -> isthmus.mirror.v1.Answer
+	25, // 25: isthmus.control.v1.PollMirrorsRequest.report:type_name -> isthmus.mirror.v1.Report
+	26, // 26: isthmus.control.v1.PollMirrorsResponse.work:type_name -> isthmus.mirror.v1.Work
+	0,  // 27: isthmus.control.v1.MirrorsCommand.change:type_name -> isthmus.control.v1.ChangeMirrorRequest
+	20, // 28: isthmus.control.v1.MirrorsCommand.progress:type_name -> isthmus.mirror.v1.Progress
+	27, // 29: isthmus.control.v1.MirrorsCommand.followed:type_name -> isthmus.mirror.v1.SourceReport
+	0,  // 30: isthmus.control.v1.MirrorsService.ChangeMirror:input_type -> isthmus.control.v1.ChangeMirrorRequest
+	10, // 31: isthmus.control.v1.MirrorsService.ListMirrors:input_type -> isthmus.control.v1.ListMirrorsRequest
+	13, // 32: isthmus.control.v1.MirrorsService.AskSource:input_type -> isthmus.control.v1.AskSourceRequest
+	15, // 33: isthmus.control.v1.MirrorsService.PollMirrors:input_type -> isthmus.control.v1.PollMirrorsRequest
+	9,  // 34: isthmus.control.v1.MirrorsService.ChangeMirror:output_type -> isthmus.control.v1.ChangeMirrorResponse
+	11, // 35: isthmus.control.v1.MirrorsService.ListMirrors:output_type -> isthmus.control.v1.ListMirrorsResponse
+	14, // 36: isthmus.control.v1.MirrorsService.AskSource:output_type -> isthmus.control.v1.AskSourceResponse
+	16, // 37: isthmus.control.v1.MirrorsService.PollMirrors:output_type -> isthmus.control.v1.PollMirrorsResponse
+	34, // [34:38] is the sub-list for method output_type
+	30, // [30:34] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_mirrors_proto_init() }

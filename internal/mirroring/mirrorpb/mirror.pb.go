@@ -140,8 +140,13 @@ type Mirror struct {
 	KnowsOlder     bool                   `protobuf:"varint,11,opt,name=knows_older,json=knowsOlder,proto3" json:"knows_older,omitempty"`            // from rules 17 on: the positions' older_end covers all changes of the filter
 	FailedOver     bool                   `protobuf:"varint,12,opt,name=failed_over,json=failedOver,proto3" json:"failed_over,omitempty"`            // it was promoted without its source. From rules 17 on
 	ForPartner     bool                   `protobuf:"varint,13,opt,name=for_partner,json=forPartner,proto3" json:"for_partner,omitempty"`            // it pauses while nobody may read it. From rules 18 on
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// From rules 18 on.
+	AgentLevel    uint32 `protobuf:"varint,14,opt,name=agent_level,json=agentLevel,proto3" json:"agent_level,omitempty"`    // agents below this feature level don't copy it
+	CopiedAgain   int64  `protobuf:"varint,15,opt,name=copied_again,json=copiedAgain,proto3" json:"copied_again,omitempty"` // when it last began to copy its source again
+	Narrowed      int64  `protobuf:"varint,16,opt,name=narrowed,proto3" json:"narrowed,omitempty"`                          // when it last did so to hide something
+	Start         int64  `protobuf:"varint,17,opt,name=start,proto3" json:"start,omitempty"`                                // it has no records from before the first one of this time; 0: it starts where its source does
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Mirror) Reset() {
@@ -256,6 +261,34 @@ func (x *Mirror) GetForPartner() bool {
 		return x.ForPartner
 	}
 	return false
+}
+
+func (x *Mirror) GetAgentLevel() uint32 {
+	if x != nil {
+		return x.AgentLevel
+	}
+	return 0
+}
+
+func (x *Mirror) GetCopiedAgain() int64 {
+	if x != nil {
+		return x.CopiedAgain
+	}
+	return 0
+}
+
+func (x *Mirror) GetNarrowed() int64 {
+	if x != nil {
+		return x.Narrowed
+	}
+	return 0
+}
+
+func (x *Mirror) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
 }
 
 type Source struct {
@@ -507,10 +540,14 @@ type Position struct {
 	Counts   *Counts `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`                      // from rules 14 on
 	OlderEnd int64   `protobuf:"varint,14,opt,name=older_end,json=olderEnd,proto3" json:"older_end,omitempty"` // from rules 17 on: the partition's end when its filter was last narrowed
 	// Of a topic at Kafka, from rules 17 on. The source had these ends at these times, oldest first: see mirroring.NoteEnd.
-	SourceEnds    []int64 `protobuf:"varint,15,rep,packed,name=source_ends,json=sourceEnds,proto3" json:"source_ends,omitempty"`
-	SourceTimes   []int64 `protobuf:"varint,16,rep,packed,name=source_times,json=sourceTimes,proto3" json:"source_times,omitempty"`
-	Resumed       int64   `protobuf:"varint,17,opt,name=resumed,proto3" json:"resumed,omitempty"`                   // after a failover: the first offset for new records. Those from next until here have none
-	LateGrew      int64   `protobuf:"varint,18,opt,name=late_grew,json=lateGrew,proto3" json:"late_grew,omitempty"` // when late last rose above an earlier count
+	SourceEnds  []int64 `protobuf:"varint,15,rep,packed,name=source_ends,json=sourceEnds,proto3" json:"source_ends,omitempty"`
+	SourceTimes []int64 `protobuf:"varint,16,rep,packed,name=source_times,json=sourceTimes,proto3" json:"source_times,omitempty"`
+	Resumed     int64   `protobuf:"varint,17,opt,name=resumed,proto3" json:"resumed,omitempty"`                   // after a failover: the first offset for new records. Those from next until here have none
+	LateGrew    int64   `protobuf:"varint,18,opt,name=late_grew,json=lateGrew,proto3" json:"late_grew,omitempty"` // when late last rose above an earlier count
+	// From rules 18 on.
+	WiderFrom     int64       `protobuf:"varint,19,opt,name=wider_from,json=widerFrom,proto3" json:"wider_from,omitempty"`         // the present filter may show more of the records before this offset than their readers were meant to get
+	FormerEpochs  []*EpochEnd `protobuf:"bytes,20,rep,name=former_epochs,json=formerEpochs,proto3" json:"former_epochs,omitempty"` // of the records that were copied again, ascending
+	SeeksStart    bool        `protobuf:"varint,21,opt,name=seeks_start,json=seeksStart,proto3" json:"seeks_start,omitempty"`      // an agent has yet to find the source's first record since the mirror's start. Until then nothing is copied
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -671,6 +708,80 @@ func (x *Position) GetLateGrew() int64 {
 	return 0
 }
 
+func (x *Position) GetWiderFrom() int64 {
+	if x != nil {
+		return x.WiderFrom
+	}
+	return 0
+}
+
+func (x *Position) GetFormerEpochs() []*EpochEnd {
+	if x != nil {
+		return x.FormerEpochs
+	}
+	return nil
+}
+
+func (x *Position) GetSeeksStart() bool {
+	if x != nil {
+		return x.SeeksStart
+	}
+	return false
+}
+
+// EpochEnd says where a leader epoch has ended in a partition.
+type EpochEnd struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint32                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	End           int64                  `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EpochEnd) Reset() {
+	*x = EpochEnd{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EpochEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EpochEnd) ProtoMessage() {}
+
+func (x *EpochEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EpochEnd.ProtoReflect.Descriptor instead.
+func (*EpochEnd) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *EpochEnd) GetEpoch() uint32 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *EpochEnd) GetEnd() int64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
 // Counts says what one version of a filter has done with the records that it could judge.
 type Counts struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -688,7 +799,7 @@ type Counts struct {
 
 func (x *Counts) Reset() {
 	*x = Counts{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +811,7 @@ func (x *Counts) String() string {
 func (*Counts) ProtoMessage() {}
 
 func (x *Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +824,7 @@ func (x *Counts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counts.ProtoReflect.Descriptor instead.
 func (*Counts) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{5}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Counts) GetVersion() uint32 {
@@ -778,7 +889,7 @@ type Misfits struct {
 
 func (x *Misfits) Reset() {
 	*x = Misfits{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +901,7 @@ func (x *Misfits) String() string {
 func (*Misfits) ProtoMessage() {}
 
 func (x *Misfits) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +914,7 @@ func (x *Misfits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Misfits.ProtoReflect.Descriptor instead.
 func (*Misfits) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{6}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Misfits) GetCount() int64 {
@@ -858,7 +969,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +981,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +994,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{7}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Span) GetRow() uint32 {
@@ -999,7 +1110,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1122,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1135,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{8}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Report) GetSources() []string {
@@ -1085,7 +1196,7 @@ type FollowedSource struct {
 
 func (x *FollowedSource) Reset() {
 	*x = FollowedSource{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1208,7 @@ func (x *FollowedSource) String() string {
 func (*FollowedSource) ProtoMessage() {}
 
 func (x *FollowedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1221,7 @@ func (x *FollowedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedSource.ProtoReflect.Descriptor instead.
 func (*FollowedSource) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{9}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FollowedSource) GetGroup() string {
@@ -1177,7 +1288,7 @@ type Pattern struct {
 
 func (x *Pattern) Reset() {
 	*x = Pattern{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1300,7 @@ func (x *Pattern) String() string {
 func (*Pattern) ProtoMessage() {}
 
 func (x *Pattern) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1313,7 @@ func (x *Pattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pattern.ProtoReflect.Descriptor instead.
 func (*Pattern) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{10}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Pattern) GetTopics() string {
@@ -1260,7 +1371,7 @@ type SourceReport struct {
 
 func (x *SourceReport) Reset() {
 	*x = SourceReport{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1383,7 @@ func (x *SourceReport) String() string {
 func (*SourceReport) ProtoMessage() {}
 
 func (x *SourceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1396,7 @@ func (x *SourceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceReport.ProtoReflect.Descriptor instead.
 func (*SourceReport) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{11}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SourceReport) GetKafka() string {
@@ -1322,7 +1433,7 @@ type SourceOffsets struct {
 
 func (x *SourceOffsets) Reset() {
 	*x = SourceOffsets{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1445,7 @@ func (x *SourceOffsets) String() string {
 func (*SourceOffsets) ProtoMessage() {}
 
 func (x *SourceOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1458,7 @@ func (x *SourceOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceOffsets.ProtoReflect.Descriptor instead.
 func (*SourceOffsets) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{12}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SourceOffsets) GetClusterId() string {
@@ -1388,7 +1499,7 @@ type GroupOffsets struct {
 
 func (x *GroupOffsets) Reset() {
 	*x = GroupOffsets{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1511,7 @@ func (x *GroupOffsets) String() string {
 func (*GroupOffsets) ProtoMessage() {}
 
 func (x *GroupOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1524,7 @@ func (x *GroupOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupOffsets.ProtoReflect.Descriptor instead.
 func (*GroupOffsets) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{13}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GroupOffsets) GetName() string {
@@ -1440,7 +1551,7 @@ type TopicOffsets struct {
 
 func (x *TopicOffsets) Reset() {
 	*x = TopicOffsets{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1452,7 +1563,7 @@ func (x *TopicOffsets) String() string {
 func (*TopicOffsets) ProtoMessage() {}
 
 func (x *TopicOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1465,7 +1576,7 @@ func (x *TopicOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicOffsets.ProtoReflect.Descriptor instead.
 func (*TopicOffsets) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{14}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TopicOffsets) GetTopicId() []byte {
@@ -1493,7 +1604,7 @@ type PartitionOffset struct {
 
 func (x *PartitionOffset) Reset() {
 	*x = PartitionOffset{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1616,7 @@ func (x *PartitionOffset) String() string {
 func (*PartitionOffset) ProtoMessage() {}
 
 func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1629,7 @@ func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionOffset.ProtoReflect.Descriptor instead.
 func (*PartitionOffset) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{15}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PartitionOffset) GetIndex() int32 {
@@ -1558,7 +1669,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1681,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1694,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{16}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Progress) GetTopicId() []byte {
@@ -1646,13 +1757,14 @@ type PartitionProgress struct {
 	CompleteMsAgo *int64                 `protobuf:"varint,7,opt,name=complete_ms_ago,json=completeMsAgo,proto3,oneof" json:"complete_ms_ago,omitempty"` // when the source last had nothing beyond what is placed now
 	SeenAt        int64                  `protobuf:"varint,8,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`                              // source_end was read at this time or later; 0: not said
 	SourceStable  *int64                 `protobuf:"varint,9,opt,name=source_stable,json=sourceStable,proto3,oneof" json:"source_stable,omitempty"`      // the last stable offset
+	FoundStart    *FoundStart            `protobuf:"bytes,10,opt,name=found_start,json=foundStart,proto3" json:"found_start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartitionProgress) Reset() {
 	*x = PartitionProgress{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1776,7 @@ func (x *PartitionProgress) String() string {
 func (*PartitionProgress) ProtoMessage() {}
 
 func (x *PartitionProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1789,7 @@ func (x *PartitionProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionProgress.ProtoReflect.Descriptor instead.
 func (*PartitionProgress) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{17}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PartitionProgress) GetIndex() int32 {
@@ -1743,6 +1855,66 @@ func (x *PartitionProgress) GetSourceStable() int64 {
 	return 0
 }
 
+func (x *PartitionProgress) GetFoundStart() *FoundStart {
+	if x != nil {
+		return x.FoundStart
+	}
+	return nil
+}
+
+// FoundStart is the source's first offset with a record of a time or later, or else its end.
+type FoundStart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Time          int64                  `protobuf:"varint,1,opt,name=time,proto3" json:"time,omitempty"`
+	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FoundStart) Reset() {
+	*x = FoundStart{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FoundStart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FoundStart) ProtoMessage() {}
+
+func (x *FoundStart) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FoundStart.ProtoReflect.Descriptor instead.
+func (*FoundStart) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *FoundStart) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *FoundStart) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
 // Work answers a Report.
 type Work struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1759,7 +1931,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1771,7 +1943,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1784,7 +1956,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{18}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Work) GetIncarnation() uint32 {
@@ -1852,7 +2024,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +2036,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +2049,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{19}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Assignment) GetMirror() *Mirror {
@@ -1940,7 +2112,7 @@ type Positions struct {
 
 func (x *Positions) Reset() {
 	*x = Positions{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2124,7 @@ func (x *Positions) String() string {
 func (*Positions) ProtoMessage() {}
 
 func (x *Positions) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2137,7 @@ func (x *Positions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Positions.ProtoReflect.Descriptor instead.
 func (*Positions) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{20}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Positions) GetTopicId() []byte {
@@ -2002,7 +2174,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2014,7 +2186,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2027,7 +2199,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{21}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Question) GetNumber() uint64 {
@@ -2073,7 +2245,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2257,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2270,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{22}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Answer) GetNumber() uint64 {
@@ -2164,7 +2336,7 @@ type SourceTopic struct {
 
 func (x *SourceTopic) Reset() {
 	*x = SourceTopic{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2348,7 @@ func (x *SourceTopic) String() string {
 func (*SourceTopic) ProtoMessage() {}
 
 func (x *SourceTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2361,7 @@ func (x *SourceTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceTopic.ProtoReflect.Descriptor instead.
 func (*SourceTopic) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{23}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SourceTopic) GetName() string {
@@ -2247,7 +2419,7 @@ type SourcePartition struct {
 
 func (x *SourcePartition) Reset() {
 	*x = SourcePartition{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2431,7 @@ func (x *SourcePartition) String() string {
 func (*SourcePartition) ProtoMessage() {}
 
 func (x *SourcePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2444,7 @@ func (x *SourcePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourcePartition.ProtoReflect.Descriptor instead.
 func (*SourcePartition) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{24}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SourcePartition) GetStart() int64 {
@@ -2346,13 +2518,15 @@ type Status struct {
 	MissingSchemas   []string           `protobuf:"bytes,30,rep,name=missing_schemas,json=missingSchemas,proto3" json:"missing_schemas,omitempty"`       // ids that its records name, and that haven't come from its source's registry
 	WidestGap        int64              `protobuf:"varint,31,opt,name=widest_gap,json=widestGap,proto3" json:"widest_gap,omitempty"`                     // the most offsets without records that a failover has left in a partition, or would leave now
 	Paused           bool               `protobuf:"varint,32,opt,name=paused,proto3" json:"paused,omitempty"`                                            // it was made for a partner, and nobody may read it now
+	CopiesAgain      bool               `protobuf:"varint,33,opt,name=copies_again,json=copiesAgain,proto3" json:"copies_again,omitempty"`               // readers wait for some of the offsets that it has had
+	Recopy           *Recopy            `protobuf:"bytes,34,opt,name=recopy,proto3" json:"recopy,omitempty"`                                             // only for a person who may change it
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
 	*x = Status{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +2538,7 @@ func (x *Status) String() string {
 func (*Status) ProtoMessage() {}
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +2551,7 @@ func (x *Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Status.ProtoReflect.Descriptor instead.
 func (*Status) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{25}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Status) GetMirror() *Mirror {
@@ -2604,6 +2778,89 @@ func (x *Status) GetPaused() bool {
 	return false
 }
 
+func (x *Status) GetCopiesAgain() bool {
+	if x != nil {
+		return x.CopiesAgain
+	}
+	return false
+}
+
+func (x *Status) GetRecopy() *Recopy {
+	if x != nil {
+		return x.Recopy
+	}
+	return nil
+}
+
+// Recopy says what it would mean to copy a mirror's source again.
+type Recopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Widened       bool                   `protobuf:"varint,1,opt,name=widened,proto3" json:"widened,omitempty"`                                  // its filter would show more of some old records than they show now
+	NothingPassed bool                   `protobuf:"varint,2,opt,name=nothing_passed,json=nothingPassed,proto3" json:"nothing_passed,omitempty"` // its filter has withheld all records so far
+	Tables        []string               `protobuf:"bytes,3,rep,name=tables,proto3" json:"tables,omitempty"`                                     // of the mirror and its mirrors: those with rows that their source has lost
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`                                      // to read
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recopy) Reset() {
+	*x = Recopy{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recopy) ProtoMessage() {}
+
+func (x *Recopy) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recopy.ProtoReflect.Descriptor instead.
+func (*Recopy) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Recopy) GetWidened() bool {
+	if x != nil {
+		return x.Widened
+	}
+	return false
+}
+
+func (x *Recopy) GetNothingPassed() bool {
+	if x != nil {
+		return x.NothingPassed
+	}
+	return false
+}
+
+func (x *Recopy) GetTables() []string {
+	if x != nil {
+		return x.Tables
+	}
+	return nil
+}
+
+func (x *Recopy) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // SourceStatus says what would be lost if a followed source were lost now.
 type SourceStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2624,7 +2881,7 @@ type SourceStatus struct {
 
 func (x *SourceStatus) Reset() {
 	*x = SourceStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2893,7 @@ func (x *SourceStatus) String() string {
 func (*SourceStatus) ProtoMessage() {}
 
 func (x *SourceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2906,7 @@ func (x *SourceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceStatus.ProtoReflect.Descriptor instead.
 func (*SourceStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{26}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SourceStatus) GetSource() *FollowedSource {
@@ -2744,7 +3001,7 @@ type PartitionStatus struct {
 
 func (x *PartitionStatus) Reset() {
 	*x = PartitionStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +3013,7 @@ func (x *PartitionStatus) String() string {
 func (*PartitionStatus) ProtoMessage() {}
 
 func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +3026,7 @@ func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionStatus.ProtoReflect.Descriptor instead.
 func (*PartitionStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{27}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PartitionStatus) GetPosition() *Position {
@@ -2825,7 +3082,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xb3\x03\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xa9\x04\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -2841,7 +3098,12 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\vfailed_over\x18\f \x01(\bR\n" +
 	"failedOver\x12\x1f\n" +
 	"\vfor_partner\x18\r \x01(\bR\n" +
-	"forPartnerJ\x04\b\n" +
+	"forPartner\x12\x1f\n" +
+	"\vagent_level\x18\x0e \x01(\rR\n" +
+	"agentLevel\x12!\n" +
+	"\fcopied_again\x18\x0f \x01(\x03R\vcopiedAgain\x12\x1a\n" +
+	"\bnarrowed\x18\x10 \x01(\x03R\bnarrowed\x12\x14\n" +
+	"\x05start\x18\x11 \x01(\x03R\x05startJ\x04\b\n" +
 	"\x10\v\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +
@@ -2861,7 +3123,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x12\n" +
 	"\x04hash\x18\x04 \x03(\tR\x04hash\x12-\n" +
 	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\x12\x1a\n" +
-	"\benvelope\x18\x06 \x01(\tR\benvelope\"\xa4\x04\n" +
+	"\benvelope\x18\x06 \x01(\tR\benvelope\"\xa6\x05\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -2883,7 +3145,15 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"sourceEnds\x12!\n" +
 	"\fsource_times\x18\x10 \x03(\x03R\vsourceTimes\x12\x18\n" +
 	"\aresumed\x18\x11 \x01(\x03R\aresumed\x12\x1b\n" +
-	"\tlate_grew\x18\x12 \x01(\x03R\blateGrew\"\xb0\x01\n" +
+	"\tlate_grew\x18\x12 \x01(\x03R\blateGrew\x12\x1d\n" +
+	"\n" +
+	"wider_from\x18\x13 \x01(\x03R\twiderFrom\x12@\n" +
+	"\rformer_epochs\x18\x14 \x03(\v2\x1b.isthmus.mirror.v1.EpochEndR\fformerEpochs\x12\x1f\n" +
+	"\vseeks_start\x18\x15 \x01(\bR\n" +
+	"seeksStart\"2\n" +
+	"\bEpochEnd\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"\xb0\x01\n" +
 	"\x06Counts\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06passed\x18\x02 \x01(\x03R\x06passed\x12\x16\n" +
@@ -2974,7 +3244,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\trecreated\x18\a \x01(\x03R\trecreated\x1a?\n" +
 	"\x11SourceConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfe\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbe\x03\n" +
 	"\x11PartitionProgress\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12%\n" +
 	"\x0ewants_position\x18\x02 \x01(\bR\rwantsPosition\x12)\n" +
@@ -2985,10 +3255,17 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06lag_ms\x18\x06 \x01(\x03R\x05lagMs\x12+\n" +
 	"\x0fcomplete_ms_ago\x18\a \x01(\x03H\x01R\rcompleteMsAgo\x88\x01\x01\x12\x17\n" +
 	"\aseen_at\x18\b \x01(\x03R\x06seenAt\x12(\n" +
-	"\rsource_stable\x18\t \x01(\x03H\x02R\fsourceStable\x88\x01\x01B\r\n" +
+	"\rsource_stable\x18\t \x01(\x03H\x02R\fsourceStable\x88\x01\x01\x12>\n" +
+	"\vfound_start\x18\n" +
+	" \x01(\v2\x1d.isthmus.mirror.v1.FoundStartR\n" +
+	"foundStartB\r\n" +
 	"\v_source_endB\x12\n" +
 	"\x10_complete_ms_agoB\x10\n" +
-	"\x0e_source_stable\"\xcb\x02\n" +
+	"\x0e_source_stable\"8\n" +
+	"\n" +
+	"FoundStart\x12\x12\n" +
+	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xcb\x02\n" +
 	"\x04Work\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\rR\vincarnation\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +
@@ -3049,7 +3326,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\x8d\t\n" +
+	"\t_position\"\xe3\t\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3088,10 +3365,17 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x0fmissing_schemas\x18\x1e \x03(\tR\x0emissingSchemas\x12\x1d\n" +
 	"\n" +
 	"widest_gap\x18\x1f \x01(\x03R\twidestGap\x12\x16\n" +
-	"\x06paused\x18  \x01(\bR\x06pausedB\t\n" +
+	"\x06paused\x18  \x01(\bR\x06paused\x12!\n" +
+	"\fcopies_again\x18! \x01(\bR\vcopiesAgain\x121\n" +
+	"\x06recopy\x18\" \x01(\v2\x19.isthmus.mirror.v1.RecopyR\x06recopyB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_agoB\x12\n" +
-	"\x10_answered_ms_ago\"\xd7\x03\n" +
+	"\x10_answered_ms_ago\"w\n" +
+	"\x06Recopy\x12\x18\n" +
+	"\awidened\x18\x01 \x01(\bR\awidened\x12%\n" +
+	"\x0enothing_passed\x18\x02 \x01(\bR\rnothingPassed\x12\x16\n" +
+	"\x06tables\x18\x03 \x03(\tR\x06tables\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xd7\x03\n" +
 	"\fSourceStatus\x129\n" +
 	"\x06source\x18\x01 \x01(\v2!.isthmus.mirror.v1.FollowedSourceR\x06source\x12\x18\n" +
 	"\amirrors\x18\x02 \x01(\x05R\amirrors\x12\x1a\n" +
@@ -3143,7 +3427,7 @@ func file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP() []byte {
 }
 
 var file_internal_mirroring_mirrorpb_mirror_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(Older)(0),                // 0: isthmus.mirror.v1.Older
 	(State)(0),                // 1: isthmus.mirror.v1.State
@@ -3152,77 +3436,83 @@ var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(*Settings)(nil),          // 4: isthmus.mirror.v1.Settings
 	(*Filter)(nil),            // 5: isthmus.mirror.v1.Filter
 	(*Position)(nil),          // 6: isthmus.mirror.v1.Position
-	(*Counts)(nil),            // 7: isthmus.mirror.v1.Counts
-	(*Misfits)(nil),           // 8: isthmus.mirror.v1.Misfits
-	(*Span)(nil),              // 9: isthmus.mirror.v1.Span
-	(*Report)(nil),            // 10: isthmus.mirror.v1.Report
-	(*FollowedSource)(nil),    // 11: isthmus.mirror.v1.FollowedSource
-	(*Pattern)(nil),           // 12: isthmus.mirror.v1.Pattern
-	(*SourceReport)(nil),      // 13: isthmus.mirror.v1.SourceReport
-	(*SourceOffsets)(nil),     // 14: isthmus.mirror.v1.SourceOffsets
-	(*GroupOffsets)(nil),      // 15: isthmus.mirror.v1.GroupOffsets
-	(*TopicOffsets)(nil),      // 16: isthmus.mirror.v1.TopicOffsets
-	(*PartitionOffset)(nil),   // 17: isthmus.mirror.v1.PartitionOffset
-	(*Progress)(nil),          // 18: isthmus.mirror.v1.Progress
-	(*PartitionProgress)(nil), // 19: isthmus.mirror.v1.PartitionProgress
-	(*Work)(nil),              // 20: isthmus.mirror.v1.Work
-	(*Assignment)(nil),        // 21: isthmus.mirror.v1.Assignment
-	(*Positions)(nil),         // 22: isthmus.mirror.v1.Positions
-	(*Question)(nil),          // 23: isthmus.mirror.v1.Question
-	(*Answer)(nil),            // 24: isthmus.mirror.v1.Answer
-	(*SourceTopic)(nil),       // 25: isthmus.mirror.v1.SourceTopic
-	(*SourcePartition)(nil),   // 26: isthmus.mirror.v1.SourcePartition
-	(*Status)(nil),            // 27: isthmus.mirror.v1.Status
-	(*SourceStatus)(nil),      // 28: isthmus.mirror.v1.SourceStatus
-	(*PartitionStatus)(nil),   // 29: isthmus.mirror.v1.PartitionStatus
-	nil,                       // 30: isthmus.mirror.v1.Progress.SourceConfigEntry
-	nil,                       // 31: isthmus.mirror.v1.Assignment.ConfigEntry
-	nil,                       // 32: isthmus.mirror.v1.SourceTopic.ConfigEntry
+	(*EpochEnd)(nil),          // 7: isthmus.mirror.v1.EpochEnd
+	(*Counts)(nil),            // 8: isthmus.mirror.v1.Counts
+	(*Misfits)(nil),           // 9: isthmus.mirror.v1.Misfits
+	(*Span)(nil),              // 10: isthmus.mirror.v1.Span
+	(*Report)(nil),            // 11: isthmus.mirror.v1.Report
+	(*FollowedSource)(nil),    // 12: isthmus.mirror.v1.FollowedSource
+	(*Pattern)(nil),           // 13: isthmus.mirror.v1.Pattern
+	(*SourceReport)(nil),      // 14: isthmus.mirror.v1.SourceReport
+	(*SourceOffsets)(nil),     // 15: isthmus.mirror.v1.SourceOffsets
+	(*GroupOffsets)(nil),      // 16: isthmus.mirror.v1.GroupOffsets
+	(*TopicOffsets)(nil),      // 17: isthmus.mirror.v1.TopicOffsets
+	(*PartitionOffset)(nil),   // 18: isthmus.mirror.v1.PartitionOffset
+	(*Progress)(nil),          // 19: isthmus.mirror.v1.Progress
+	(*PartitionProgress)(nil), // 20: isthmus.mirror.v1.PartitionProgress
+	(*FoundStart)(nil),        // 21: isthmus.mirror.v1.FoundStart
+	(*Work)(nil),              // 22: isthmus.mirror.v1.Work
+	(*Assignment)(nil),        // 23: isthmus.mirror.v1.Assignment
+	(*Positions)(nil),         // 24: isthmus.mirror.v1.Positions
+	(*Question)(nil),          // 25: isthmus.mirror.v1.Question
+	(*Answer)(nil),            // 26: isthmus.mirror.v1.Answer
+	(*SourceTopic)(nil),       // 27: isthmus.mirror.v1.SourceTopic
+	(*SourcePartition)(nil),   // 28: isthmus.mirror.v1.SourcePartition
+	(*Status)(nil),            // 29: isthmus.mirror.v1.Status
+	(*Recopy)(nil),            // 30: isthmus.mirror.v1.Recopy
+	(*SourceStatus)(nil),      // 31: isthmus.mirror.v1.SourceStatus
+	(*PartitionStatus)(nil),   // 32: isthmus.mirror.v1.PartitionStatus
+	nil,                       // 33: isthmus.mirror.v1.Progress.SourceConfigEntry
+	nil,                       // 34: isthmus.mirror.v1.Assignment.ConfigEntry
+	nil,                       // 35: isthmus.mirror.v1.SourceTopic.ConfigEntry
 }
 var file_internal_mirroring_mirrorpb_mirror_proto_depIdxs = []int32{
 	3,  // 0: isthmus.mirror.v1.Mirror.source:type_name -> isthmus.mirror.v1.Source
 	4,  // 1: isthmus.mirror.v1.Mirror.settings:type_name -> isthmus.mirror.v1.Settings
 	1,  // 2: isthmus.mirror.v1.Mirror.state:type_name -> isthmus.mirror.v1.State
 	5,  // 3: isthmus.mirror.v1.Settings.filter:type_name -> isthmus.mirror.v1.Filter
-	8,  // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
-	7,  // 5: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
-	8,  // 6: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
-	7,  // 7: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
-	18, // 8: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
-	24, // 9: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
-	13, // 10: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
-	12, // 11: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
-	4,  // 12: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
-	14, // 13: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
-	24, // 14: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
-	15, // 15: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
-	16, // 16: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
-	17, // 17: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
-	19, // 18: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
-	30, // 19: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
-	9,  // 20: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
-	21, // 21: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
-	22, // 22: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
-	23, // 23: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
-	11, // 24: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
-	2,  // 25: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
-	31, // 26: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
-	6,  // 27: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
-	25, // 28: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
-	32, // 29: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
-	26, // 30: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
-	2,  // 31: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
-	29, // 32: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
-	7,  // 33: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
-	0,  // 34: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
-	11, // 35: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
-	25, // 36: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
-	6,  // 37: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	9,  // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
+	8,  // 5: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
+	7,  // 6: isthmus.mirror.v1.Position.former_epochs:type_name -> isthmus.mirror.v1.EpochEnd
+	9,  // 7: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
+	8,  // 8: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
+	19, // 9: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
+	26, // 10: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
+	14, // 11: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
+	13, // 12: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
+	4,  // 13: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
+	15, // 14: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
+	26, // 15: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
+	16, // 16: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
+	17, // 17: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
+	18, // 18: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
+	20, // 19: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
+	33, // 20: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
+	10, // 21: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
+	21, // 22: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
+	23, // 23: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
+	24, // 24: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
+	25, // 25: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
+	12, // 26: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
+	2,  // 27: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
+	34, // 28: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
+	6,  // 29: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
+	27, // 30: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
+	35, // 31: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
+	28, // 32: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
+	2,  // 33: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
+	32, // 34: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
+	8,  // 35: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
+	0,  // 36: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
+	30, // 37: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
+	12, // 38: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
+	27, // 39: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
+	6,  // 40: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_internal_mirroring_mirrorpb_mirror_proto_init() }
@@ -3230,18 +3520,18 @@ func file_internal_mirroring_mirrorpb_mirror_proto_init() {
 	if File_internal_mirroring_mirrorpb_mirror_proto != nil {
 		return
 	}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc), len(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   31,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
