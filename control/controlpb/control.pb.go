@@ -932,6 +932,7 @@ type PlanRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Partitions    []*PlanPartition       `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	OwnMirrors    bool                   `protobuf:"varint,3,opt,name=own_mirrors,json=ownMirrors,proto3" json:"own_mirrors,omitempty"` // the role mirror asks about mirrors that it copies, which needs no grant to read them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -978,6 +979,13 @@ func (x *PlanRequest) GetPartitions() []*PlanPartition {
 		return x.Partitions
 	}
 	return nil
+}
+
+func (x *PlanRequest) GetOwnMirrors() bool {
+	if x != nil {
+		return x.OwnMirrors
+	}
+	return false
 }
 
 type PlanPartition struct {
@@ -10924,12 +10932,14 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x12AbortedTransaction\x12\x1a\n" +
 	"\bproducer\x18\x01 \x01(\x03R\bproducer\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12\x12\n" +
-	"\x04last\x18\x03 \x01(\x03R\x04last\"j\n" +
+	"\x04last\x18\x03 \x01(\x03R\x04last\"\x8b\x01\n" +
 	"\vPlanRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12A\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2!.isthmus.control.v1.PlanPartitionR\n" +
-	"partitions\"\x81\x01\n" +
+	"partitions\x12\x1f\n" +
+	"\vown_mirrors\x18\x03 \x01(\bR\n" +
+	"ownMirrors\"\x81\x01\n" +
 	"\rPlanPartition\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x1b\n" +

@@ -125,6 +125,59 @@ func (State) EnumDescriptor() ([]byte, []int) {
 	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{1}
 }
 
+// KeyLack says why an agent doesn't know all keys of a mirror, by which its filter judges deletes.
+type KeyLack int32
+
+const (
+	KeyLack_KEY_LACK_UNSPECIFIED KeyLack = 0 // it knows them, or needs none
+	KeyLack_KEY_LACK_BUCKET      KeyLack = 1 // the bucket doesn't let it read the mirror
+	KeyLack_KEY_LACK_PLAIN       KeyLack = 2 // the mirror is in objects that aren't encrypted, and that may have other topics too
+	KeyLack_KEY_LACK_MEMORY      KeyLack = 3
+)
+
+// Enum value maps for KeyLack.
+var (
+	KeyLack_name = map[int32]string{
+		0: "KEY_LACK_UNSPECIFIED",
+		1: "KEY_LACK_BUCKET",
+		2: "KEY_LACK_PLAIN",
+		3: "KEY_LACK_MEMORY",
+	}
+	KeyLack_value = map[string]int32{
+		"KEY_LACK_UNSPECIFIED": 0,
+		"KEY_LACK_BUCKET":      1,
+		"KEY_LACK_PLAIN":       2,
+		"KEY_LACK_MEMORY":      3,
+	}
+)
+
+func (x KeyLack) Enum() *KeyLack {
+	p := new(KeyLack)
+	*p = x
+	return p
+}
+
+func (x KeyLack) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (KeyLack) Descriptor() protoreflect.EnumDescriptor {
+	return file_internal_mirroring_mirrorpb_mirror_proto_enumTypes[2].Descriptor()
+}
+
+func (KeyLack) Type() protoreflect.EnumType {
+	return &file_internal_mirroring_mirrorpb_mirror_proto_enumTypes[2]
+}
+
+func (x KeyLack) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use KeyLack.Descriptor instead.
+func (KeyLack) EnumDescriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{2}
+}
+
 // Mirror is a read-only topic with the records of its source, at the same offsets.
 type Mirror struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -548,6 +601,7 @@ type Position struct {
 	WiderFrom     int64       `protobuf:"varint,19,opt,name=wider_from,json=widerFrom,proto3" json:"wider_from,omitempty"`         // the present filter may show more of the records before this offset than their readers were meant to get
 	FormerEpochs  []*EpochEnd `protobuf:"bytes,20,rep,name=former_epochs,json=formerEpochs,proto3" json:"former_epochs,omitempty"` // of the records that were copied again, ascending
 	SeeksStart    bool        `protobuf:"varint,21,opt,name=seeks_start,json=seeksStart,proto3" json:"seeks_start,omitempty"`      // an agent has yet to find the source's first record since the mirror's start. Until then nothing is copied
+	FirstStart    int64       `protobuf:"varint,22,opt,name=first_start,json=firstStart,proto3" json:"first_start,omitempty"`      // the log start with which it was created. With a later one, readers may have keys that it has lost
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -729,6 +783,13 @@ func (x *Position) GetSeeksStart() bool {
 	return false
 }
 
+func (x *Position) GetFirstStart() int64 {
+	if x != nil {
+		return x.FirstStart
+	}
+	return 0
+}
+
 // EpochEnd says where a leader epoch has ended in a partition.
 type EpochEnd struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -789,7 +850,7 @@ type Counts struct {
 	Passed  int64                  `protobuf:"varint,2,opt,name=passed,proto3" json:"passed,omitempty"`
 	Failed  int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`   // a condition
 	Lacking int64                  `protobuf:"varint,4,opt,name=lacking,proto3" json:"lacking,omitempty"` // the field or header of a condition
-	Deletes int64                  `protobuf:"varint,5,opt,name=deletes,proto3" json:"deletes,omitempty"` // tombstones that were withheld
+	Deletes int64                  `protobuf:"varint,5,opt,name=deletes,proto3" json:"deletes,omitempty"` // that were withheld although readers may have their keys
 	// For each path that the filter watches: the records that had it, and those that have lacked it since the last of them.
 	Seen          []int64 `protobuf:"varint,6,rep,packed,name=seen,proto3" json:"seen,omitempty"`
 	Since         []int64 `protobuf:"varint,7,rep,packed,name=since,proto3" json:"since,omitempty"`
@@ -1663,6 +1724,7 @@ type Progress struct {
 	SourcePartitions int32                  `protobuf:"varint,5,opt,name=source_partitions,json=sourcePartitions,proto3" json:"source_partitions,omitempty"`                                                              // at Kafka; 0: not said
 	SourceConfig     map[string]string      `protobuf:"bytes,6,rep,name=source_config,json=sourceConfig,proto3" json:"source_config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // at Kafka: the values of mirroring.Configs; empty: not said
 	Recreated        int64                  `protobuf:"varint,7,opt,name=recreated,proto3" json:"recreated,omitempty"`                                                                                                    // see Status
+	KeyLack          KeyLack                `protobuf:"varint,8,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1744,6 +1806,13 @@ func (x *Progress) GetRecreated() int64 {
 		return x.Recreated
 	}
 	return 0
+}
+
+func (x *Progress) GetKeyLack() KeyLack {
+	if x != nil {
+		return x.KeyLack
+	}
+	return KeyLack_KEY_LACK_UNSPECIFIED
 }
 
 type PartitionProgress struct {
@@ -2010,16 +2079,17 @@ func (x *Work) GetFollowed() []*FollowedSource {
 
 // Assignment is a mirror that the group is to copy and has the grants for, or a promoted one whose source it watches.
 type Assignment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Mirror        *Mirror                `protobuf:"bytes,1,opt,name=mirror,proto3" json:"mirror,omitempty"`
-	Topic         string                 `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
-	Share         string                 `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
-	Partitions    int32                  `protobuf:"varint,4,opt,name=partitions,proto3" json:"partitions,omitempty"`
-	Config        map[string]string      `protobuf:"bytes,5,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the overrides of the mirror's topic
-	Registry      string                 `protobuf:"bytes,6,opt,name=registry,proto3" json:"registry,omitempty"`                                                                       // its outside registry
-	ShareId       uint64                 `protobuf:"varint,7,opt,name=share_id,json=shareId,proto3" json:"share_id,omitempty"`                                                         // never used again, unlike the name
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Mirror         *Mirror                `protobuf:"bytes,1,opt,name=mirror,proto3" json:"mirror,omitempty"`
+	Topic          string                 `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
+	Share          string                 `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
+	Partitions     int32                  `protobuf:"varint,4,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	Config         map[string]string      `protobuf:"bytes,5,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the overrides of the mirror's topic
+	Registry       string                 `protobuf:"bytes,6,opt,name=registry,proto3" json:"registry,omitempty"`                                                                       // its outside registry
+	ShareId        uint64                 `protobuf:"varint,7,opt,name=share_id,json=shareId,proto3" json:"share_id,omitempty"`                                                         // never used again, unlike the name
+	NumbersByValue bool                   `protobuf:"varint,8,opt,name=numbers_by_value,json=numbersByValue,proto3" json:"numbers_by_value,omitempty"`                                  // equal numbers get equal hashes. Otherwise a number is hashed as it is written
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Assignment) Reset() {
@@ -2101,11 +2171,19 @@ func (x *Assignment) GetShareId() uint64 {
 	return 0
 }
 
+func (x *Assignment) GetNumbersByValue() bool {
+	if x != nil {
+		return x.NumbersByValue
+	}
+	return false
+}
+
 type Positions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TopicId       []byte                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
 	Partitions    []*Position            `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // of the filter
+	Bounds        []*Bounds              `protobuf:"bytes,4,rep,name=bounds,proto3" json:"bounds,omitempty"`    // for each of partitions. A leader before rules 18 sends none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2161,6 +2239,66 @@ func (x *Positions) GetVersion() uint32 {
 	return 0
 }
 
+func (x *Positions) GetBounds() []*Bounds {
+	if x != nil {
+		return x.Bounds
+	}
+	return nil
+}
+
+// Bounds are the offsets between which a partition of a mirror has its records.
+type Bounds struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         int64                  `protobuf:"varint,1,opt,name=start,proto3" json:"start,omitempty"`
+	End           int64                  `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Bounds) Reset() {
+	*x = Bounds{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Bounds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Bounds) ProtoMessage() {}
+
+func (x *Bounds) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Bounds.ProtoReflect.Descriptor instead.
+func (*Bounds) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Bounds) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
+func (x *Bounds) GetEnd() int64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
 // Question lets a person look at a Kafka cluster through an agent, which keeps the login.
 type Question struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2174,7 +2312,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2324,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2337,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{23}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Question) GetNumber() uint64 {
@@ -2245,7 +2383,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2395,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2408,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{24}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Answer) GetNumber() uint64 {
@@ -2336,7 +2474,7 @@ type SourceTopic struct {
 
 func (x *SourceTopic) Reset() {
 	*x = SourceTopic{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2486,7 @@ func (x *SourceTopic) String() string {
 func (*SourceTopic) ProtoMessage() {}
 
 func (x *SourceTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2499,7 @@ func (x *SourceTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceTopic.ProtoReflect.Descriptor instead.
 func (*SourceTopic) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{25}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SourceTopic) GetName() string {
@@ -2419,7 +2557,7 @@ type SourcePartition struct {
 
 func (x *SourcePartition) Reset() {
 	*x = SourcePartition{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2569,7 @@ func (x *SourcePartition) String() string {
 func (*SourcePartition) ProtoMessage() {}
 
 func (x *SourcePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2582,7 @@ func (x *SourcePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourcePartition.ProtoReflect.Descriptor instead.
 func (*SourcePartition) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{26}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SourcePartition) GetStart() int64 {
@@ -2520,13 +2658,14 @@ type Status struct {
 	Paused           bool               `protobuf:"varint,32,opt,name=paused,proto3" json:"paused,omitempty"`                                            // it was made for a partner, and nobody may read it now
 	CopiesAgain      bool               `protobuf:"varint,33,opt,name=copies_again,json=copiesAgain,proto3" json:"copies_again,omitempty"`               // readers wait for some of the offsets that it has had
 	Recopy           *Recopy            `protobuf:"bytes,34,opt,name=recopy,proto3" json:"recopy,omitempty"`                                             // only for a person who may change it
+	KeyLack          KeyLack            `protobuf:"varint,35,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
 	*x = Status{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2677,7 @@ func (x *Status) String() string {
 func (*Status) ProtoMessage() {}
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2690,7 @@ func (x *Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Status.ProtoReflect.Descriptor instead.
 func (*Status) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{27}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Status) GetMirror() *Mirror {
@@ -2792,6 +2931,13 @@ func (x *Status) GetRecopy() *Recopy {
 	return nil
 }
 
+func (x *Status) GetKeyLack() KeyLack {
+	if x != nil {
+		return x.KeyLack
+	}
+	return KeyLack_KEY_LACK_UNSPECIFIED
+}
+
 // Recopy says what it would mean to copy a mirror's source again.
 type Recopy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2805,7 +2951,7 @@ type Recopy struct {
 
 func (x *Recopy) Reset() {
 	*x = Recopy{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2963,7 @@ func (x *Recopy) String() string {
 func (*Recopy) ProtoMessage() {}
 
 func (x *Recopy) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2976,7 @@ func (x *Recopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recopy.ProtoReflect.Descriptor instead.
 func (*Recopy) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{28}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Recopy) GetWidened() bool {
@@ -2881,7 +3027,7 @@ type SourceStatus struct {
 
 func (x *SourceStatus) Reset() {
 	*x = SourceStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2893,7 +3039,7 @@ func (x *SourceStatus) String() string {
 func (*SourceStatus) ProtoMessage() {}
 
 func (x *SourceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2906,7 +3052,7 @@ func (x *SourceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceStatus.ProtoReflect.Descriptor instead.
 func (*SourceStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{29}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SourceStatus) GetSource() *FollowedSource {
@@ -3001,7 +3147,7 @@ type PartitionStatus struct {
 
 func (x *PartitionStatus) Reset() {
 	*x = PartitionStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3159,7 @@ func (x *PartitionStatus) String() string {
 func (*PartitionStatus) ProtoMessage() {}
 
 func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3172,7 @@ func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionStatus.ProtoReflect.Descriptor instead.
 func (*PartitionStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{30}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PartitionStatus) GetPosition() *Position {
@@ -3123,7 +3269,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x12\n" +
 	"\x04hash\x18\x04 \x03(\tR\x04hash\x12-\n" +
 	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\x12\x1a\n" +
-	"\benvelope\x18\x06 \x01(\tR\benvelope\"\xa6\x05\n" +
+	"\benvelope\x18\x06 \x01(\tR\benvelope\"\xc7\x05\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -3150,7 +3296,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"wider_from\x18\x13 \x01(\x03R\twiderFrom\x12@\n" +
 	"\rformer_epochs\x18\x14 \x03(\v2\x1b.isthmus.mirror.v1.EpochEndR\fformerEpochs\x12\x1f\n" +
 	"\vseeks_start\x18\x15 \x01(\bR\n" +
-	"seeksStart\"2\n" +
+	"seeksStart\x12\x1f\n" +
+	"\vfirst_start\x18\x16 \x01(\x03R\n" +
+	"firstStart\"2\n" +
 	"\bEpochEnd\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\"\xb0\x01\n" +
@@ -3231,7 +3379,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x0fPartitionOffset\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x1a\n" +
-	"\bmetadata\x18\x03 \x01(\tR\bmetadata\"\xf5\x02\n" +
+	"\bmetadata\x18\x03 \x01(\tR\bmetadata\"\xac\x03\n" +
 	"\bProgress\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12D\n" +
 	"\n" +
@@ -3241,7 +3389,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x04stop\x18\x04 \x01(\tR\x04stop\x12+\n" +
 	"\x11source_partitions\x18\x05 \x01(\x05R\x10sourcePartitions\x12R\n" +
 	"\rsource_config\x18\x06 \x03(\v2-.isthmus.mirror.v1.Progress.SourceConfigEntryR\fsourceConfig\x12\x1c\n" +
-	"\trecreated\x18\a \x01(\x03R\trecreated\x1a?\n" +
+	"\trecreated\x18\a \x01(\x03R\trecreated\x125\n" +
+	"\bkey_lack\x18\b \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLack\x1a?\n" +
 	"\x11SourceConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbe\x03\n" +
@@ -3273,7 +3422,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\vassignments\x18\x04 \x03(\v2\x1d.isthmus.mirror.v1.AssignmentR\vassignments\x12:\n" +
 	"\tpositions\x18\x05 \x03(\v2\x1c.isthmus.mirror.v1.PositionsR\tpositions\x129\n" +
 	"\tquestions\x18\x06 \x03(\v2\x1b.isthmus.mirror.v1.QuestionR\tquestions\x12=\n" +
-	"\bfollowed\x18\a \x03(\v2!.isthmus.mirror.v1.FollowedSourceR\bfollowed\"\xc0\x02\n" +
+	"\bfollowed\x18\a \x03(\v2!.isthmus.mirror.v1.FollowedSourceR\bfollowed\"\xea\x02\n" +
 	"\n" +
 	"Assignment\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
@@ -3284,16 +3433,21 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"partitions\x12A\n" +
 	"\x06config\x18\x05 \x03(\v2).isthmus.mirror.v1.Assignment.ConfigEntryR\x06config\x12\x1a\n" +
 	"\bregistry\x18\x06 \x01(\tR\bregistry\x12\x19\n" +
-	"\bshare_id\x18\a \x01(\x04R\ashareId\x1a9\n" +
+	"\bshare_id\x18\a \x01(\x04R\ashareId\x12(\n" +
+	"\x10numbers_by_value\x18\b \x01(\bR\x0enumbersByValue\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"}\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb0\x01\n" +
 	"\tPositions\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12;\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1b.isthmus.mirror.v1.PositionR\n" +
 	"partitions\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\rR\aversion\"w\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\x121\n" +
+	"\x06bounds\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.BoundsR\x06bounds\"0\n" +
+	"\x06Bounds\x12\x14\n" +
+	"\x05start\x18\x01 \x01(\x03R\x05start\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"w\n" +
 	"\bQuestion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05kafka\x18\x02 \x01(\tR\x05kafka\x12\x16\n" +
@@ -3326,7 +3480,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xe3\t\n" +
+	"\t_position\"\x9a\n" +
+	"\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3367,7 +3522,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"widest_gap\x18\x1f \x01(\x03R\twidestGap\x12\x16\n" +
 	"\x06paused\x18  \x01(\bR\x06paused\x12!\n" +
 	"\fcopies_again\x18! \x01(\bR\vcopiesAgain\x121\n" +
-	"\x06recopy\x18\" \x01(\v2\x19.isthmus.mirror.v1.RecopyR\x06recopyB\t\n" +
+	"\x06recopy\x18\" \x01(\v2\x19.isthmus.mirror.v1.RecopyR\x06recopy\x125\n" +
+	"\bkey_lack\x18# \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLackB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_agoB\x12\n" +
 	"\x10_answered_ms_ago\"w\n" +
@@ -3412,7 +3568,12 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fSTATE_FOLLOWING\x10\x01\x12\x11\n" +
 	"\rSTATE_STOPPED\x10\x02\x12\x12\n" +
-	"\x0eSTATE_PROMOTED\x10\x03B<Z:github.com/isthmusdata/isthmus/internal/mirroring/mirrorpbb\x06proto3"
+	"\x0eSTATE_PROMOTED\x10\x03*a\n" +
+	"\aKeyLack\x12\x18\n" +
+	"\x14KEY_LACK_UNSPECIFIED\x10\x00\x12\x13\n" +
+	"\x0fKEY_LACK_BUCKET\x10\x01\x12\x12\n" +
+	"\x0eKEY_LACK_PLAIN\x10\x02\x12\x13\n" +
+	"\x0fKEY_LACK_MEMORY\x10\x03B<Z:github.com/isthmusdata/isthmus/internal/mirroring/mirrorpbb\x06proto3"
 
 var (
 	file_internal_mirroring_mirrorpb_mirror_proto_rawDescOnce sync.Once
@@ -3426,93 +3587,98 @@ func file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP() []byte {
 	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescData
 }
 
-var file_internal_mirroring_mirrorpb_mirror_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_internal_mirroring_mirrorpb_mirror_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(Older)(0),                // 0: isthmus.mirror.v1.Older
 	(State)(0),                // 1: isthmus.mirror.v1.State
-	(*Mirror)(nil),            // 2: isthmus.mirror.v1.Mirror
-	(*Source)(nil),            // 3: isthmus.mirror.v1.Source
-	(*Settings)(nil),          // 4: isthmus.mirror.v1.Settings
-	(*Filter)(nil),            // 5: isthmus.mirror.v1.Filter
-	(*Position)(nil),          // 6: isthmus.mirror.v1.Position
-	(*EpochEnd)(nil),          // 7: isthmus.mirror.v1.EpochEnd
-	(*Counts)(nil),            // 8: isthmus.mirror.v1.Counts
-	(*Misfits)(nil),           // 9: isthmus.mirror.v1.Misfits
-	(*Span)(nil),              // 10: isthmus.mirror.v1.Span
-	(*Report)(nil),            // 11: isthmus.mirror.v1.Report
-	(*FollowedSource)(nil),    // 12: isthmus.mirror.v1.FollowedSource
-	(*Pattern)(nil),           // 13: isthmus.mirror.v1.Pattern
-	(*SourceReport)(nil),      // 14: isthmus.mirror.v1.SourceReport
-	(*SourceOffsets)(nil),     // 15: isthmus.mirror.v1.SourceOffsets
-	(*GroupOffsets)(nil),      // 16: isthmus.mirror.v1.GroupOffsets
-	(*TopicOffsets)(nil),      // 17: isthmus.mirror.v1.TopicOffsets
-	(*PartitionOffset)(nil),   // 18: isthmus.mirror.v1.PartitionOffset
-	(*Progress)(nil),          // 19: isthmus.mirror.v1.Progress
-	(*PartitionProgress)(nil), // 20: isthmus.mirror.v1.PartitionProgress
-	(*FoundStart)(nil),        // 21: isthmus.mirror.v1.FoundStart
-	(*Work)(nil),              // 22: isthmus.mirror.v1.Work
-	(*Assignment)(nil),        // 23: isthmus.mirror.v1.Assignment
-	(*Positions)(nil),         // 24: isthmus.mirror.v1.Positions
-	(*Question)(nil),          // 25: isthmus.mirror.v1.Question
-	(*Answer)(nil),            // 26: isthmus.mirror.v1.Answer
-	(*SourceTopic)(nil),       // 27: isthmus.mirror.v1.SourceTopic
-	(*SourcePartition)(nil),   // 28: isthmus.mirror.v1.SourcePartition
-	(*Status)(nil),            // 29: isthmus.mirror.v1.Status
-	(*Recopy)(nil),            // 30: isthmus.mirror.v1.Recopy
-	(*SourceStatus)(nil),      // 31: isthmus.mirror.v1.SourceStatus
-	(*PartitionStatus)(nil),   // 32: isthmus.mirror.v1.PartitionStatus
-	nil,                       // 33: isthmus.mirror.v1.Progress.SourceConfigEntry
-	nil,                       // 34: isthmus.mirror.v1.Assignment.ConfigEntry
-	nil,                       // 35: isthmus.mirror.v1.SourceTopic.ConfigEntry
+	(KeyLack)(0),              // 2: isthmus.mirror.v1.KeyLack
+	(*Mirror)(nil),            // 3: isthmus.mirror.v1.Mirror
+	(*Source)(nil),            // 4: isthmus.mirror.v1.Source
+	(*Settings)(nil),          // 5: isthmus.mirror.v1.Settings
+	(*Filter)(nil),            // 6: isthmus.mirror.v1.Filter
+	(*Position)(nil),          // 7: isthmus.mirror.v1.Position
+	(*EpochEnd)(nil),          // 8: isthmus.mirror.v1.EpochEnd
+	(*Counts)(nil),            // 9: isthmus.mirror.v1.Counts
+	(*Misfits)(nil),           // 10: isthmus.mirror.v1.Misfits
+	(*Span)(nil),              // 11: isthmus.mirror.v1.Span
+	(*Report)(nil),            // 12: isthmus.mirror.v1.Report
+	(*FollowedSource)(nil),    // 13: isthmus.mirror.v1.FollowedSource
+	(*Pattern)(nil),           // 14: isthmus.mirror.v1.Pattern
+	(*SourceReport)(nil),      // 15: isthmus.mirror.v1.SourceReport
+	(*SourceOffsets)(nil),     // 16: isthmus.mirror.v1.SourceOffsets
+	(*GroupOffsets)(nil),      // 17: isthmus.mirror.v1.GroupOffsets
+	(*TopicOffsets)(nil),      // 18: isthmus.mirror.v1.TopicOffsets
+	(*PartitionOffset)(nil),   // 19: isthmus.mirror.v1.PartitionOffset
+	(*Progress)(nil),          // 20: isthmus.mirror.v1.Progress
+	(*PartitionProgress)(nil), // 21: isthmus.mirror.v1.PartitionProgress
+	(*FoundStart)(nil),        // 22: isthmus.mirror.v1.FoundStart
+	(*Work)(nil),              // 23: isthmus.mirror.v1.Work
+	(*Assignment)(nil),        // 24: isthmus.mirror.v1.Assignment
+	(*Positions)(nil),         // 25: isthmus.mirror.v1.Positions
+	(*Bounds)(nil),            // 26: isthmus.mirror.v1.Bounds
+	(*Question)(nil),          // 27: isthmus.mirror.v1.Question
+	(*Answer)(nil),            // 28: isthmus.mirror.v1.Answer
+	(*SourceTopic)(nil),       // 29: isthmus.mirror.v1.SourceTopic
+	(*SourcePartition)(nil),   // 30: isthmus.mirror.v1.SourcePartition
+	(*Status)(nil),            // 31: isthmus.mirror.v1.Status
+	(*Recopy)(nil),            // 32: isthmus.mirror.v1.Recopy
+	(*SourceStatus)(nil),      // 33: isthmus.mirror.v1.SourceStatus
+	(*PartitionStatus)(nil),   // 34: isthmus.mirror.v1.PartitionStatus
+	nil,                       // 35: isthmus.mirror.v1.Progress.SourceConfigEntry
+	nil,                       // 36: isthmus.mirror.v1.Assignment.ConfigEntry
+	nil,                       // 37: isthmus.mirror.v1.SourceTopic.ConfigEntry
 }
 var file_internal_mirroring_mirrorpb_mirror_proto_depIdxs = []int32{
-	3,  // 0: isthmus.mirror.v1.Mirror.source:type_name -> isthmus.mirror.v1.Source
-	4,  // 1: isthmus.mirror.v1.Mirror.settings:type_name -> isthmus.mirror.v1.Settings
+	4,  // 0: isthmus.mirror.v1.Mirror.source:type_name -> isthmus.mirror.v1.Source
+	5,  // 1: isthmus.mirror.v1.Mirror.settings:type_name -> isthmus.mirror.v1.Settings
 	1,  // 2: isthmus.mirror.v1.Mirror.state:type_name -> isthmus.mirror.v1.State
-	5,  // 3: isthmus.mirror.v1.Settings.filter:type_name -> isthmus.mirror.v1.Filter
-	9,  // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
-	8,  // 5: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
-	7,  // 6: isthmus.mirror.v1.Position.former_epochs:type_name -> isthmus.mirror.v1.EpochEnd
-	9,  // 7: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
-	8,  // 8: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
-	19, // 9: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
-	26, // 10: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
-	14, // 11: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
-	13, // 12: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
-	4,  // 13: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
-	15, // 14: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
-	26, // 15: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
-	16, // 16: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
-	17, // 17: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
-	18, // 18: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
-	20, // 19: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
-	33, // 20: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
-	10, // 21: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
-	21, // 22: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
-	23, // 23: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
-	24, // 24: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
-	25, // 25: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
-	12, // 26: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
-	2,  // 27: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
-	34, // 28: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
-	6,  // 29: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
-	27, // 30: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
-	35, // 31: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
-	28, // 32: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
-	2,  // 33: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
-	32, // 34: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
-	8,  // 35: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
-	0,  // 36: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
-	30, // 37: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
-	12, // 38: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
-	27, // 39: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
-	6,  // 40: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	6,  // 3: isthmus.mirror.v1.Settings.filter:type_name -> isthmus.mirror.v1.Filter
+	10, // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
+	9,  // 5: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
+	8,  // 6: isthmus.mirror.v1.Position.former_epochs:type_name -> isthmus.mirror.v1.EpochEnd
+	10, // 7: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
+	9,  // 8: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
+	20, // 9: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
+	28, // 10: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
+	15, // 11: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
+	14, // 12: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
+	5,  // 13: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
+	16, // 14: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
+	28, // 15: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
+	17, // 16: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
+	18, // 17: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
+	19, // 18: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
+	21, // 19: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
+	35, // 20: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
+	2,  // 21: isthmus.mirror.v1.Progress.key_lack:type_name -> isthmus.mirror.v1.KeyLack
+	11, // 22: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
+	22, // 23: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
+	24, // 24: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
+	25, // 25: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
+	27, // 26: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
+	13, // 27: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
+	3,  // 28: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
+	36, // 29: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
+	7,  // 30: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
+	26, // 31: isthmus.mirror.v1.Positions.bounds:type_name -> isthmus.mirror.v1.Bounds
+	29, // 32: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
+	37, // 33: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
+	30, // 34: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
+	3,  // 35: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
+	34, // 36: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
+	9,  // 37: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
+	0,  // 38: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
+	32, // 39: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
+	2,  // 40: isthmus.mirror.v1.Status.key_lack:type_name -> isthmus.mirror.v1.KeyLack
+	13, // 41: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
+	29, // 42: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
+	7,  // 43: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
+	44, // [44:44] is the sub-list for method output_type
+	44, // [44:44] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_internal_mirroring_mirrorpb_mirror_proto_init() }
@@ -3521,17 +3687,17 @@ func file_internal_mirroring_mirrorpb_mirror_proto_init() {
 		return
 	}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc), len(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   34,
+			NumEnums:      3,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
