@@ -96,4 +96,5 @@ package control
 //	   A share switches to encrypted segments when its agents can read them, and the segment table keeps their secrets.
 //	   Until then, no further group gets a grant to read a part of it.
 //	   A mirror copies its source again when its filter hides something, or when the source turns compaction on. It stores its start.
+//	   A filter may have long lists of values. An agent replaces a filter's * that covers a hashed path by a list of fields.
 const Rules = 18

@@ -883,8 +883,9 @@ func (x *ChangeMirrorResponse) GetReason() string {
 
 type ListMirrorsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"` // empty: all
-	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // next of the previous page
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`  // empty: all
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`  // next of the previous page
+	Lists         bool                   `protobuf:"varint,3,opt,name=lists,proto3" json:"lists,omitempty"` // with topic: include the values of its filter's lists
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -931,6 +932,13 @@ func (x *ListMirrorsRequest) GetAfter() string {
 		return x.After
 	}
 	return ""
+}
+
+func (x *ListMirrorsRequest) GetLists() bool {
+	if x != nil {
+		return x.Lists
+	}
+	return false
 }
 
 type ListMirrorsResponse struct {
@@ -1427,10 +1435,11 @@ const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\x06remove\x18\x03 \x01(\bR\x06remove\"D\n" +
 	"\x14ChangeMirrorResponse\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"@\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"V\n" +
 	"\x12ListMirrorsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\"\xd4\x01\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
+	"\x05lists\x18\x03 \x01(\bR\x05lists\"\xd4\x01\n" +
 	"\x13ListMirrorsResponse\x123\n" +
 	"\amirrors\x18\x01 \x03(\v2\x19.isthmus.mirror.v1.StatusR\amirrors\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x127\n" +

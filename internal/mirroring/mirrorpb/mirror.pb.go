@@ -198,6 +198,7 @@ type Mirror struct {
 	CopiedAgain   int64  `protobuf:"varint,15,opt,name=copied_again,json=copiedAgain,proto3" json:"copied_again,omitempty"` // when it last began to copy its source again
 	Narrowed      int64  `protobuf:"varint,16,opt,name=narrowed,proto3" json:"narrowed,omitempty"`                          // when it last did so to hide something
 	Start         int64  `protobuf:"varint,17,opt,name=start,proto3" json:"start,omitempty"`                                // it has no records from before the first one of this time; 0: it starts where its source does
+	Listed        int64  `protobuf:"varint,18,opt,name=listed,proto3" json:"listed,omitempty"`                              // from rules 18 on: when an agent replaced a * of the present filter by a list of fields
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,6 +341,13 @@ func (x *Mirror) GetNarrowed() int64 {
 func (x *Mirror) GetStart() int64 {
 	if x != nil {
 		return x.Start
+	}
+	return 0
+}
+
+func (x *Mirror) GetListed() int64 {
+	if x != nil {
+		return x.Listed
 	}
 	return 0
 }
@@ -497,6 +505,7 @@ type Filter struct {
 	Hash              []string               `protobuf:"bytes,4,rep,name=hash,proto3" json:"hash,omitempty"`
 	SecretFingerprint string                 `protobuf:"bytes,5,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // of the agents' secret, if hash isn't empty
 	Envelope          string                 `protobuf:"bytes,6,opt,name=envelope,proto3" json:"envelope,omitempty"`                                            // "debezium" or "debezium-full": values are changes of rows, and paths name columns
+	Lists             []*List                `protobuf:"bytes,7,rep,name=lists,proto3" json:"lists,omitempty"`                                                  // those that where names. From rules 18 on
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -573,6 +582,66 @@ func (x *Filter) GetEnvelope() string {
 	return ""
 }
 
+func (x *Filter) GetLists() []*List {
+	if x != nil {
+		return x.Lists
+	}
+	return nil
+}
+
+// List has the values of a condition, which names it in their place.
+type List struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`     // it follows from the values
+	Values        string                 `protobuf:"bytes,2,opt,name=values,proto3" json:"values,omitempty"` // sorted, one in each line. Answers leave them out unless they are asked for, and a change may if the mirror has them
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *List) Reset() {
+	*x = List{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *List) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*List) ProtoMessage() {}
+
+func (x *List) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use List.ProtoReflect.Descriptor instead.
+func (*List) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *List) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *List) GetValues() string {
+	if x != nil {
+		return x.Values
+	}
+	return ""
+}
+
 // Position says how far a partition has been copied.
 type Position struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -608,7 +677,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[4]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +689,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[4]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +702,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{4}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Position) GetIndex() int32 {
@@ -801,7 +870,7 @@ type EpochEnd struct {
 
 func (x *EpochEnd) Reset() {
 	*x = EpochEnd{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -813,7 +882,7 @@ func (x *EpochEnd) String() string {
 func (*EpochEnd) ProtoMessage() {}
 
 func (x *EpochEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -826,7 +895,7 @@ func (x *EpochEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EpochEnd.ProtoReflect.Descriptor instead.
 func (*EpochEnd) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{5}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EpochEnd) GetEpoch() uint32 {
@@ -860,7 +929,7 @@ type Counts struct {
 
 func (x *Counts) Reset() {
 	*x = Counts{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +941,7 @@ func (x *Counts) String() string {
 func (*Counts) ProtoMessage() {}
 
 func (x *Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +954,7 @@ func (x *Counts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counts.ProtoReflect.Descriptor instead.
 func (*Counts) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{6}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Counts) GetVersion() uint32 {
@@ -950,7 +1019,7 @@ type Misfits struct {
 
 func (x *Misfits) Reset() {
 	*x = Misfits{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1031,7 @@ func (x *Misfits) String() string {
 func (*Misfits) ProtoMessage() {}
 
 func (x *Misfits) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1044,7 @@ func (x *Misfits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Misfits.ProtoReflect.Descriptor instead.
 func (*Misfits) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{7}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Misfits) GetCount() int64 {
@@ -1030,7 +1099,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1111,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1124,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{8}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Span) GetRow() uint32 {
@@ -1165,13 +1234,14 @@ type Report struct {
 	Answers           []*Answer              `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
 	SecretFingerprint string                 `protobuf:"bytes,5,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // of its secret for hashes; empty: it has none
 	Followed          []*SourceReport        `protobuf:"bytes,6,rep,name=followed,proto3" json:"followed,omitempty"`
+	Lists             []string               `protobuf:"bytes,7,rep,name=lists,proto3" json:"lists,omitempty"` // the names of those that it has
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1253,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1266,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{9}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Report) GetSources() []string {
@@ -1241,6 +1311,13 @@ func (x *Report) GetFollowed() []*SourceReport {
 	return nil
 }
 
+func (x *Report) GetLists() []string {
+	if x != nil {
+		return x.Lists
+	}
+	return nil
+}
+
 // FollowedSource is what a group takes from a Kafka cluster, besides the records of its mirrors. It ends with the last of those that follows.
 type FollowedSource struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1257,7 +1334,7 @@ type FollowedSource struct {
 
 func (x *FollowedSource) Reset() {
 	*x = FollowedSource{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1346,7 @@ func (x *FollowedSource) String() string {
 func (*FollowedSource) ProtoMessage() {}
 
 func (x *FollowedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1359,7 @@ func (x *FollowedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedSource.ProtoReflect.Descriptor instead.
 func (*FollowedSource) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{10}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FollowedSource) GetGroup() string {
@@ -1349,7 +1426,7 @@ type Pattern struct {
 
 func (x *Pattern) Reset() {
 	*x = Pattern{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1361,7 +1438,7 @@ func (x *Pattern) String() string {
 func (*Pattern) ProtoMessage() {}
 
 func (x *Pattern) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1374,7 +1451,7 @@ func (x *Pattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pattern.ProtoReflect.Descriptor instead.
 func (*Pattern) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{11}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Pattern) GetTopics() string {
@@ -1432,7 +1509,7 @@ type SourceReport struct {
 
 func (x *SourceReport) Reset() {
 	*x = SourceReport{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1521,7 @@ func (x *SourceReport) String() string {
 func (*SourceReport) ProtoMessage() {}
 
 func (x *SourceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1534,7 @@ func (x *SourceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceReport.ProtoReflect.Descriptor instead.
 func (*SourceReport) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{12}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SourceReport) GetKafka() string {
@@ -1494,7 +1571,7 @@ type SourceOffsets struct {
 
 func (x *SourceOffsets) Reset() {
 	*x = SourceOffsets{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1583,7 @@ func (x *SourceOffsets) String() string {
 func (*SourceOffsets) ProtoMessage() {}
 
 func (x *SourceOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1596,7 @@ func (x *SourceOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceOffsets.ProtoReflect.Descriptor instead.
 func (*SourceOffsets) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{13}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SourceOffsets) GetClusterId() string {
@@ -1560,7 +1637,7 @@ type GroupOffsets struct {
 
 func (x *GroupOffsets) Reset() {
 	*x = GroupOffsets{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1649,7 @@ func (x *GroupOffsets) String() string {
 func (*GroupOffsets) ProtoMessage() {}
 
 func (x *GroupOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1662,7 @@ func (x *GroupOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupOffsets.ProtoReflect.Descriptor instead.
 func (*GroupOffsets) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{14}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GroupOffsets) GetName() string {
@@ -1612,7 +1689,7 @@ type TopicOffsets struct {
 
 func (x *TopicOffsets) Reset() {
 	*x = TopicOffsets{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1701,7 @@ func (x *TopicOffsets) String() string {
 func (*TopicOffsets) ProtoMessage() {}
 
 func (x *TopicOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1714,7 @@ func (x *TopicOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicOffsets.ProtoReflect.Descriptor instead.
 func (*TopicOffsets) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{15}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TopicOffsets) GetTopicId() []byte {
@@ -1665,7 +1742,7 @@ type PartitionOffset struct {
 
 func (x *PartitionOffset) Reset() {
 	*x = PartitionOffset{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +1754,7 @@ func (x *PartitionOffset) String() string {
 func (*PartitionOffset) ProtoMessage() {}
 
 func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +1767,7 @@ func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionOffset.ProtoReflect.Descriptor instead.
 func (*PartitionOffset) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{16}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PartitionOffset) GetIndex() int32 {
@@ -1725,13 +1802,14 @@ type Progress struct {
 	SourceConfig     map[string]string      `protobuf:"bytes,6,rep,name=source_config,json=sourceConfig,proto3" json:"source_config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // at Kafka: the values of mirroring.Configs; empty: not said
 	Recreated        int64                  `protobuf:"varint,7,opt,name=recreated,proto3" json:"recreated,omitempty"`                                                                                                    // see Status
 	KeyLack          KeyLack                `protobuf:"varint,8,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
+	Listed           *Listed                `protobuf:"bytes,9,opt,name=listed,proto3" json:"listed,omitempty"` // from rules 18 on
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +1821,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +1834,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{17}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Progress) GetTopicId() []byte {
@@ -1815,6 +1893,66 @@ func (x *Progress) GetKeyLack() KeyLack {
 	return KeyLack_KEY_LACK_UNSPECIFIED
 }
 
+func (x *Progress) GetListed() *Listed {
+	if x != nil {
+		return x.Listed
+	}
+	return nil
+}
+
+// Listed is what a filter of 0.6 is to keep in place of a * that covers a hashed path.
+type Listed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"` // of the filter
+	Keep          []string               `protobuf:"bytes,2,rep,name=keep,proto3" json:"keep,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Listed) Reset() {
+	*x = Listed{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Listed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Listed) ProtoMessage() {}
+
+func (x *Listed) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Listed.ProtoReflect.Descriptor instead.
+func (*Listed) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *Listed) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Listed) GetKeep() []string {
+	if x != nil {
+		return x.Keep
+	}
+	return nil
+}
+
 type PartitionProgress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         int32                  `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -1833,7 +1971,7 @@ type PartitionProgress struct {
 
 func (x *PartitionProgress) Reset() {
 	*x = PartitionProgress{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +1983,7 @@ func (x *PartitionProgress) String() string {
 func (*PartitionProgress) ProtoMessage() {}
 
 func (x *PartitionProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +1996,7 @@ func (x *PartitionProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionProgress.ProtoReflect.Descriptor instead.
 func (*PartitionProgress) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{18}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PartitionProgress) GetIndex() int32 {
@@ -1942,7 +2080,7 @@ type FoundStart struct {
 
 func (x *FoundStart) Reset() {
 	*x = FoundStart{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2092,7 @@ func (x *FoundStart) String() string {
 func (*FoundStart) ProtoMessage() {}
 
 func (x *FoundStart) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2105,7 @@ func (x *FoundStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundStart.ProtoReflect.Descriptor instead.
 func (*FoundStart) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{19}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FoundStart) GetTime() int64 {
@@ -1994,13 +2132,14 @@ type Work struct {
 	Positions     []*Positions           `protobuf:"bytes,5,rep,name=positions,proto3" json:"positions,omitempty"`     // those asked for, read after the report was applied
 	Questions     []*Question            `protobuf:"bytes,6,rep,name=questions,proto3" json:"questions,omitempty"`     // for this agent
 	Followed      []*FollowedSource      `protobuf:"bytes,7,rep,name=followed,proto3" json:"followed,omitempty"`       // all of the group's, without consumer groups; left out like assignments
+	Lists         []*List                `protobuf:"bytes,8,rep,name=lists,proto3" json:"lists,omitempty"`             // those of assignments that the report doesn't name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2151,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2164,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{20}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Work) GetIncarnation() uint32 {
@@ -2077,6 +2216,13 @@ func (x *Work) GetFollowed() []*FollowedSource {
 	return nil
 }
 
+func (x *Work) GetLists() []*List {
+	if x != nil {
+		return x.Lists
+	}
+	return nil
+}
+
 // Assignment is a mirror that the group is to copy and has the grants for, or a promoted one whose source it watches.
 type Assignment struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -2094,7 +2240,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2252,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[21]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2265,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{21}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Assignment) GetMirror() *Mirror {
@@ -2190,7 +2336,7 @@ type Positions struct {
 
 func (x *Positions) Reset() {
 	*x = Positions{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2348,7 @@ func (x *Positions) String() string {
 func (*Positions) ProtoMessage() {}
 
 func (x *Positions) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[22]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2361,7 @@ func (x *Positions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Positions.ProtoReflect.Descriptor instead.
 func (*Positions) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{22}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Positions) GetTopicId() []byte {
@@ -2257,7 +2403,7 @@ type Bounds struct {
 
 func (x *Bounds) Reset() {
 	*x = Bounds{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2415,7 @@ func (x *Bounds) String() string {
 func (*Bounds) ProtoMessage() {}
 
 func (x *Bounds) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[23]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2428,7 @@ func (x *Bounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bounds.ProtoReflect.Descriptor instead.
 func (*Bounds) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{23}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Bounds) GetStart() int64 {
@@ -2306,13 +2452,14 @@ type Question struct {
 	Kafka         string                 `protobuf:"bytes,2,opt,name=kafka,proto3" json:"kafka,omitempty"`                                      // empty: the question is only about the agent
 	Topics        []string               `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`                                    // names, or patterns with *
 	ConsumerGroup string                 `protobuf:"bytes,4,opt,name=consumer_group,json=consumerGroup,proto3" json:"consumer_group,omitempty"` // also tell its members and its positions in these topics
+	Formats       bool                   `protobuf:"varint,5,opt,name=formats,proto3" json:"formats,omitempty"`                                 // also tell how the topics' newest values are written. Without kafka, they are topics of this cluster
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2471,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[24]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2484,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{24}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Question) GetNumber() uint64 {
@@ -2368,6 +2515,13 @@ func (x *Question) GetConsumerGroup() string {
 	return ""
 }
 
+func (x *Question) GetFormats() bool {
+	if x != nil {
+		return x.Formats
+	}
+	return false
+}
+
 type Answer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -2383,7 +2537,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2549,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[25]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2562,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{25}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Answer) GetNumber() uint64 {
@@ -2468,13 +2622,14 @@ type SourceTopic struct {
 	Config        map[string]string      `protobuf:"bytes,4,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the values of mirroring.Configs
 	Partitions    []*SourcePartition     `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`                                                                   // by index
 	Uncopied      []string               `protobuf:"bytes,6,rep,name=uncopied,proto3" json:"uncopied,omitempty"`                                                                       // NAME=VALUE of the other configs that are set for it, or that a mirror can't have
+	Formats       *Formats               `protobuf:"bytes,7,opt,name=formats,proto3" json:"formats,omitempty"`                                                                         // absent: not asked for, or not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SourceTopic) Reset() {
 	*x = SourceTopic{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2641,7 @@ func (x *SourceTopic) String() string {
 func (*SourceTopic) ProtoMessage() {}
 
 func (x *SourceTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[26]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2654,7 @@ func (x *SourceTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceTopic.ProtoReflect.Descriptor instead.
 func (*SourceTopic) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{26}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SourceTopic) GetName() string {
@@ -2544,6 +2699,74 @@ func (x *SourceTopic) GetUncopied() []string {
 	return nil
 }
 
+func (x *SourceTopic) GetFormats() *Formats {
+	if x != nil {
+		return x.Formats
+	}
+	return nil
+}
+
+// Formats counts values by how they are written.
+type Formats struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Json          int32                  `protobuf:"varint,1,opt,name=json,proto3" json:"json,omitempty"`
+	Tagged        int32                  `protobuf:"varint,2,opt,name=tagged,proto3" json:"tagged,omitempty"` // they name a schema
+	Other         int32                  `protobuf:"varint,3,opt,name=other,proto3" json:"other,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Formats) Reset() {
+	*x = Formats{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Formats) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Formats) ProtoMessage() {}
+
+func (x *Formats) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Formats.ProtoReflect.Descriptor instead.
+func (*Formats) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Formats) GetJson() int32 {
+	if x != nil {
+		return x.Json
+	}
+	return 0
+}
+
+func (x *Formats) GetTagged() int32 {
+	if x != nil {
+		return x.Tagged
+	}
+	return 0
+}
+
+func (x *Formats) GetOther() int32 {
+	if x != nil {
+		return x.Other
+	}
+	return 0
+}
+
 type SourcePartition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Start         int64                  `protobuf:"varint,1,opt,name=start,proto3" json:"start,omitempty"`
@@ -2557,7 +2780,7 @@ type SourcePartition struct {
 
 func (x *SourcePartition) Reset() {
 	*x = SourcePartition{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2792,7 @@ func (x *SourcePartition) String() string {
 func (*SourcePartition) ProtoMessage() {}
 
 func (x *SourcePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2805,7 @@ func (x *SourcePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourcePartition.ProtoReflect.Descriptor instead.
 func (*SourcePartition) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{27}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SourcePartition) GetStart() int64 {
@@ -2665,7 +2888,7 @@ type Status struct {
 
 func (x *Status) Reset() {
 	*x = Status{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2900,7 @@ func (x *Status) String() string {
 func (*Status) ProtoMessage() {}
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2913,7 @@ func (x *Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Status.ProtoReflect.Descriptor instead.
 func (*Status) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{28}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Status) GetMirror() *Mirror {
@@ -2951,7 +3174,7 @@ type Recopy struct {
 
 func (x *Recopy) Reset() {
 	*x = Recopy{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2963,7 +3186,7 @@ func (x *Recopy) String() string {
 func (*Recopy) ProtoMessage() {}
 
 func (x *Recopy) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[29]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3199,7 @@ func (x *Recopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recopy.ProtoReflect.Descriptor instead.
 func (*Recopy) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{29}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Recopy) GetWidened() bool {
@@ -3027,7 +3250,7 @@ type SourceStatus struct {
 
 func (x *SourceStatus) Reset() {
 	*x = SourceStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3262,7 @@ func (x *SourceStatus) String() string {
 func (*SourceStatus) ProtoMessage() {}
 
 func (x *SourceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3275,7 @@ func (x *SourceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceStatus.ProtoReflect.Descriptor instead.
 func (*SourceStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{30}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SourceStatus) GetSource() *FollowedSource {
@@ -3147,7 +3370,7 @@ type PartitionStatus struct {
 
 func (x *PartitionStatus) Reset() {
 	*x = PartitionStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3382,7 @@ func (x *PartitionStatus) String() string {
 func (*PartitionStatus) ProtoMessage() {}
 
 func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3395,7 @@ func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionStatus.ProtoReflect.Descriptor instead.
 func (*PartitionStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{31}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartitionStatus) GetPosition() *Position {
@@ -3228,7 +3451,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xa9\x04\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xc1\x04\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -3249,7 +3472,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"agentLevel\x12!\n" +
 	"\fcopied_again\x18\x0f \x01(\x03R\vcopiedAgain\x12\x1a\n" +
 	"\bnarrowed\x18\x10 \x01(\x03R\bnarrowed\x12\x14\n" +
-	"\x05start\x18\x11 \x01(\x03R\x05startJ\x04\b\n" +
+	"\x05start\x18\x11 \x01(\x03R\x05start\x12\x16\n" +
+	"\x06listed\x18\x12 \x01(\x03R\x06listedJ\x04\b\n" +
 	"\x10\v\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +
@@ -3262,14 +3486,18 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12!\n" +
 	"\ffreshness_ms\x18\x02 \x01(\x03R\vfreshnessMs\x12!\n" +
 	"\fretention_ms\x18\x03 \x01(\x03R\vretentionMs\x121\n" +
-	"\x06filter\x18\x04 \x01(\v2\x19.isthmus.mirror.v1.FilterR\x06filter\"\xa9\x01\n" +
+	"\x06filter\x18\x04 \x01(\v2\x19.isthmus.mirror.v1.FilterR\x06filter\"\xd8\x01\n" +
 	"\x06Filter\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x14\n" +
 	"\x05where\x18\x02 \x03(\tR\x05where\x12\x12\n" +
 	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x12\n" +
 	"\x04hash\x18\x04 \x03(\tR\x04hash\x12-\n" +
 	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\x12\x1a\n" +
-	"\benvelope\x18\x06 \x01(\tR\benvelope\"\xc7\x05\n" +
+	"\benvelope\x18\x06 \x01(\tR\benvelope\x12-\n" +
+	"\x05lists\x18\a \x03(\v2\x17.isthmus.mirror.v1.ListR\x05lists\"2\n" +
+	"\x04List\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06values\x18\x02 \x01(\tR\x06values\"\xc7\x05\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -3333,14 +3561,15 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\rfrom_checksum\x18\v \x01(\aR\ffromChecksum\x12\x1a\n" +
 	"\bchecksum\x18\f \x01(\aR\bchecksum\x12\x1c\n" +
 	"\tcompacted\x18\r \x01(\bR\tcompacted\x121\n" +
-	"\x06counts\x18\x0e \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\"\x92\x02\n" +
+	"\x06counts\x18\x0e \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\"\xa8\x02\n" +
 	"\x06Report\x12\x18\n" +
 	"\asources\x18\x01 \x03(\tR\asources\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x125\n" +
 	"\amirrors\x18\x03 \x03(\v2\x1b.isthmus.mirror.v1.ProgressR\amirrors\x123\n" +
 	"\aanswers\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.AnswerR\aanswers\x12-\n" +
 	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\x12;\n" +
-	"\bfollowed\x18\x06 \x03(\v2\x1f.isthmus.mirror.v1.SourceReportR\bfollowed\"\xf0\x01\n" +
+	"\bfollowed\x18\x06 \x03(\v2\x1f.isthmus.mirror.v1.SourceReportR\bfollowed\x12\x14\n" +
+	"\x05lists\x18\a \x03(\tR\x05lists\"\xf0\x01\n" +
 	"\x0eFollowedSource\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
 	"\x05kafka\x18\x02 \x01(\tR\x05kafka\x12\x18\n" +
@@ -3379,7 +3608,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x0fPartitionOffset\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x1a\n" +
-	"\bmetadata\x18\x03 \x01(\tR\bmetadata\"\xac\x03\n" +
+	"\bmetadata\x18\x03 \x01(\tR\bmetadata\"\xdf\x03\n" +
 	"\bProgress\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12D\n" +
 	"\n" +
@@ -3390,10 +3619,14 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x11source_partitions\x18\x05 \x01(\x05R\x10sourcePartitions\x12R\n" +
 	"\rsource_config\x18\x06 \x03(\v2-.isthmus.mirror.v1.Progress.SourceConfigEntryR\fsourceConfig\x12\x1c\n" +
 	"\trecreated\x18\a \x01(\x03R\trecreated\x125\n" +
-	"\bkey_lack\x18\b \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLack\x1a?\n" +
+	"\bkey_lack\x18\b \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLack\x121\n" +
+	"\x06listed\x18\t \x01(\v2\x19.isthmus.mirror.v1.ListedR\x06listed\x1a?\n" +
 	"\x11SourceConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbe\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +
+	"\x06Listed\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
+	"\x04keep\x18\x02 \x03(\tR\x04keep\"\xbe\x03\n" +
 	"\x11PartitionProgress\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12%\n" +
 	"\x0ewants_position\x18\x02 \x01(\bR\rwantsPosition\x12)\n" +
@@ -3414,7 +3647,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
 	"FoundStart\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xcb\x02\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xfa\x02\n" +
 	"\x04Work\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\rR\vincarnation\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +
@@ -3422,7 +3655,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\vassignments\x18\x04 \x03(\v2\x1d.isthmus.mirror.v1.AssignmentR\vassignments\x12:\n" +
 	"\tpositions\x18\x05 \x03(\v2\x1c.isthmus.mirror.v1.PositionsR\tpositions\x129\n" +
 	"\tquestions\x18\x06 \x03(\v2\x1b.isthmus.mirror.v1.QuestionR\tquestions\x12=\n" +
-	"\bfollowed\x18\a \x03(\v2!.isthmus.mirror.v1.FollowedSourceR\bfollowed\"\xea\x02\n" +
+	"\bfollowed\x18\a \x03(\v2!.isthmus.mirror.v1.FollowedSourceR\bfollowed\x12-\n" +
+	"\x05lists\x18\b \x03(\v2\x17.isthmus.mirror.v1.ListR\x05lists\"\xea\x02\n" +
 	"\n" +
 	"Assignment\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
@@ -3447,12 +3681,13 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06bounds\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.BoundsR\x06bounds\"0\n" +
 	"\x06Bounds\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x03R\x05start\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x03R\x03end\"w\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"\x91\x01\n" +
 	"\bQuestion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05kafka\x18\x02 \x01(\tR\x05kafka\x12\x16\n" +
 	"\x06topics\x18\x03 \x03(\tR\x06topics\x12%\n" +
-	"\x0econsumer_group\x18\x04 \x01(\tR\rconsumerGroup\"\xed\x01\n" +
+	"\x0econsumer_group\x18\x04 \x01(\tR\rconsumerGroup\x12\x18\n" +
+	"\aformats\x18\x05 \x01(\bR\aformats\"\xed\x01\n" +
 	"\x06Answer\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x1d\n" +
@@ -3461,7 +3696,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\fhas_registry\x18\x04 \x01(\bR\vhasRegistry\x126\n" +
 	"\x06topics\x18\x05 \x03(\v2\x1e.isthmus.mirror.v1.SourceTopicR\x06topics\x12\x18\n" +
 	"\amembers\x18\x06 \x01(\x05R\amembers\x12!\n" +
-	"\fother_topics\x18\a \x01(\x05R\votherTopics\"\xa6\x02\n" +
+	"\fother_topics\x18\a \x01(\x05R\votherTopics\"\xdc\x02\n" +
 	"\vSourceTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x0e\n" +
@@ -3470,10 +3705,15 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x05 \x03(\v2\".isthmus.mirror.v1.SourcePartitionR\n" +
 	"partitions\x12\x1a\n" +
-	"\buncopied\x18\x06 \x03(\tR\buncopied\x1a9\n" +
+	"\buncopied\x18\x06 \x03(\tR\buncopied\x124\n" +
+	"\aformats\x18\a \x01(\v2\x1a.isthmus.mirror.v1.FormatsR\aformats\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"K\n" +
+	"\aFormats\x12\x12\n" +
+	"\x04json\x18\x01 \x01(\x05R\x04json\x12\x16\n" +
+	"\x06tagged\x18\x02 \x01(\x05R\x06tagged\x12\x14\n" +
+	"\x05other\x18\x03 \x01(\x05R\x05other\"\x9b\x01\n" +
 	"\x0fSourcePartition\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x03R\x05start\x12\x16\n" +
 	"\x06stable\x18\x02 \x01(\x03R\x06stable\x12\x10\n" +
@@ -3588,7 +3828,7 @@ func file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP() []byte {
 }
 
 var file_internal_mirroring_mirrorpb_mirror_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(Older)(0),                // 0: isthmus.mirror.v1.Older
 	(State)(0),                // 1: isthmus.mirror.v1.State
@@ -3597,88 +3837,95 @@ var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(*Source)(nil),            // 4: isthmus.mirror.v1.Source
 	(*Settings)(nil),          // 5: isthmus.mirror.v1.Settings
 	(*Filter)(nil),            // 6: isthmus.mirror.v1.Filter
-	(*Position)(nil),          // 7: isthmus.mirror.v1.Position
-	(*EpochEnd)(nil),          // 8: isthmus.mirror.v1.EpochEnd
-	(*Counts)(nil),            // 9: isthmus.mirror.v1.Counts
-	(*Misfits)(nil),           // 10: isthmus.mirror.v1.Misfits
-	(*Span)(nil),              // 11: isthmus.mirror.v1.Span
-	(*Report)(nil),            // 12: isthmus.mirror.v1.Report
-	(*FollowedSource)(nil),    // 13: isthmus.mirror.v1.FollowedSource
-	(*Pattern)(nil),           // 14: isthmus.mirror.v1.Pattern
-	(*SourceReport)(nil),      // 15: isthmus.mirror.v1.SourceReport
-	(*SourceOffsets)(nil),     // 16: isthmus.mirror.v1.SourceOffsets
-	(*GroupOffsets)(nil),      // 17: isthmus.mirror.v1.GroupOffsets
-	(*TopicOffsets)(nil),      // 18: isthmus.mirror.v1.TopicOffsets
-	(*PartitionOffset)(nil),   // 19: isthmus.mirror.v1.PartitionOffset
-	(*Progress)(nil),          // 20: isthmus.mirror.v1.Progress
-	(*PartitionProgress)(nil), // 21: isthmus.mirror.v1.PartitionProgress
-	(*FoundStart)(nil),        // 22: isthmus.mirror.v1.FoundStart
-	(*Work)(nil),              // 23: isthmus.mirror.v1.Work
-	(*Assignment)(nil),        // 24: isthmus.mirror.v1.Assignment
-	(*Positions)(nil),         // 25: isthmus.mirror.v1.Positions
-	(*Bounds)(nil),            // 26: isthmus.mirror.v1.Bounds
-	(*Question)(nil),          // 27: isthmus.mirror.v1.Question
-	(*Answer)(nil),            // 28: isthmus.mirror.v1.Answer
-	(*SourceTopic)(nil),       // 29: isthmus.mirror.v1.SourceTopic
-	(*SourcePartition)(nil),   // 30: isthmus.mirror.v1.SourcePartition
-	(*Status)(nil),            // 31: isthmus.mirror.v1.Status
-	(*Recopy)(nil),            // 32: isthmus.mirror.v1.Recopy
-	(*SourceStatus)(nil),      // 33: isthmus.mirror.v1.SourceStatus
-	(*PartitionStatus)(nil),   // 34: isthmus.mirror.v1.PartitionStatus
-	nil,                       // 35: isthmus.mirror.v1.Progress.SourceConfigEntry
-	nil,                       // 36: isthmus.mirror.v1.Assignment.ConfigEntry
-	nil,                       // 37: isthmus.mirror.v1.SourceTopic.ConfigEntry
+	(*List)(nil),              // 7: isthmus.mirror.v1.List
+	(*Position)(nil),          // 8: isthmus.mirror.v1.Position
+	(*EpochEnd)(nil),          // 9: isthmus.mirror.v1.EpochEnd
+	(*Counts)(nil),            // 10: isthmus.mirror.v1.Counts
+	(*Misfits)(nil),           // 11: isthmus.mirror.v1.Misfits
+	(*Span)(nil),              // 12: isthmus.mirror.v1.Span
+	(*Report)(nil),            // 13: isthmus.mirror.v1.Report
+	(*FollowedSource)(nil),    // 14: isthmus.mirror.v1.FollowedSource
+	(*Pattern)(nil),           // 15: isthmus.mirror.v1.Pattern
+	(*SourceReport)(nil),      // 16: isthmus.mirror.v1.SourceReport
+	(*SourceOffsets)(nil),     // 17: isthmus.mirror.v1.SourceOffsets
+	(*GroupOffsets)(nil),      // 18: isthmus.mirror.v1.GroupOffsets
+	(*TopicOffsets)(nil),      // 19: isthmus.mirror.v1.TopicOffsets
+	(*PartitionOffset)(nil),   // 20: isthmus.mirror.v1.PartitionOffset
+	(*Progress)(nil),          // 21: isthmus.mirror.v1.Progress
+	(*Listed)(nil),            // 22: isthmus.mirror.v1.Listed
+	(*PartitionProgress)(nil), // 23: isthmus.mirror.v1.PartitionProgress
+	(*FoundStart)(nil),        // 24: isthmus.mirror.v1.FoundStart
+	(*Work)(nil),              // 25: isthmus.mirror.v1.Work
+	(*Assignment)(nil),        // 26: isthmus.mirror.v1.Assignment
+	(*Positions)(nil),         // 27: isthmus.mirror.v1.Positions
+	(*Bounds)(nil),            // 28: isthmus.mirror.v1.Bounds
+	(*Question)(nil),          // 29: isthmus.mirror.v1.Question
+	(*Answer)(nil),            // 30: isthmus.mirror.v1.Answer
+	(*SourceTopic)(nil),       // 31: isthmus.mirror.v1.SourceTopic
+	(*Formats)(nil),           // 32: isthmus.mirror.v1.Formats
+	(*SourcePartition)(nil),   // 33: isthmus.mirror.v1.SourcePartition
+	(*Status)(nil),            // 34: isthmus.mirror.v1.Status
+	(*Recopy)(nil),            // 35: isthmus.mirror.v1.Recopy
+	(*SourceStatus)(nil),      // 36: isthmus.mirror.v1.SourceStatus
+	(*PartitionStatus)(nil),   // 37: isthmus.mirror.v1.PartitionStatus
+	nil,                       // 38: isthmus.mirror.v1.Progress.SourceConfigEntry
+	nil,                       // 39: isthmus.mirror.v1.Assignment.ConfigEntry
+	nil,                       // 40: isthmus.mirror.v1.SourceTopic.ConfigEntry
 }
 var file_internal_mirroring_mirrorpb_mirror_proto_depIdxs = []int32{
 	4,  // 0: isthmus.mirror.v1.Mirror.source:type_name -> isthmus.mirror.v1.Source
 	5,  // 1: isthmus.mirror.v1.Mirror.settings:type_name -> isthmus.mirror.v1.Settings
 	1,  // 2: isthmus.mirror.v1.Mirror.state:type_name -> isthmus.mirror.v1.State
 	6,  // 3: isthmus.mirror.v1.Settings.filter:type_name -> isthmus.mirror.v1.Filter
-	10, // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
-	9,  // 5: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
-	8,  // 6: isthmus.mirror.v1.Position.former_epochs:type_name -> isthmus.mirror.v1.EpochEnd
-	10, // 7: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
-	9,  // 8: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
-	20, // 9: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
-	28, // 10: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
-	15, // 11: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
-	14, // 12: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
-	5,  // 13: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
-	16, // 14: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
-	28, // 15: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
-	17, // 16: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
-	18, // 17: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
-	19, // 18: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
-	21, // 19: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
-	35, // 20: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
-	2,  // 21: isthmus.mirror.v1.Progress.key_lack:type_name -> isthmus.mirror.v1.KeyLack
-	11, // 22: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
-	22, // 23: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
-	24, // 24: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
-	25, // 25: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
-	27, // 26: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
-	13, // 27: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
-	3,  // 28: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
-	36, // 29: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
-	7,  // 30: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
-	26, // 31: isthmus.mirror.v1.Positions.bounds:type_name -> isthmus.mirror.v1.Bounds
-	29, // 32: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
-	37, // 33: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
-	30, // 34: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
-	3,  // 35: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
-	34, // 36: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
-	9,  // 37: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
-	0,  // 38: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
-	32, // 39: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
-	2,  // 40: isthmus.mirror.v1.Status.key_lack:type_name -> isthmus.mirror.v1.KeyLack
-	13, // 41: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
-	29, // 42: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
-	7,  // 43: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	7,  // 4: isthmus.mirror.v1.Filter.lists:type_name -> isthmus.mirror.v1.List
+	11, // 5: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
+	10, // 6: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
+	9,  // 7: isthmus.mirror.v1.Position.former_epochs:type_name -> isthmus.mirror.v1.EpochEnd
+	11, // 8: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
+	10, // 9: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
+	21, // 10: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
+	30, // 11: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
+	16, // 12: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
+	15, // 13: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
+	5,  // 14: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
+	17, // 15: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
+	30, // 16: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
+	18, // 17: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
+	19, // 18: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
+	20, // 19: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
+	23, // 20: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
+	38, // 21: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
+	2,  // 22: isthmus.mirror.v1.Progress.key_lack:type_name -> isthmus.mirror.v1.KeyLack
+	22, // 23: isthmus.mirror.v1.Progress.listed:type_name -> isthmus.mirror.v1.Listed
+	12, // 24: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
+	24, // 25: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
+	26, // 26: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
+	27, // 27: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
+	29, // 28: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
+	14, // 29: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
+	7,  // 30: isthmus.mirror.v1.Work.lists:type_name -> isthmus.mirror.v1.List
+	3,  // 31: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
+	39, // 32: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
+	8,  // 33: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
+	28, // 34: isthmus.mirror.v1.Positions.bounds:type_name -> isthmus.mirror.v1.Bounds
+	31, // 35: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
+	40, // 36: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
+	33, // 37: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
+	32, // 38: isthmus.mirror.v1.SourceTopic.formats:type_name -> isthmus.mirror.v1.Formats
+	3,  // 39: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
+	37, // 40: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
+	10, // 41: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
+	0,  // 42: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
+	35, // 43: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
+	2,  // 44: isthmus.mirror.v1.Status.key_lack:type_name -> isthmus.mirror.v1.KeyLack
+	14, // 45: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
+	31, // 46: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
+	8,  // 47: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
+	48, // [48:48] is the sub-list for method output_type
+	48, // [48:48] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_internal_mirroring_mirrorpb_mirror_proto_init() }
@@ -3686,18 +3933,18 @@ func file_internal_mirroring_mirrorpb_mirror_proto_init() {
 	if File_internal_mirroring_mirrorpb_mirror_proto != nil {
 		return
 	}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[27].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[28].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[33].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[34].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc), len(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   35,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
