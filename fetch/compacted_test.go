@@ -134,6 +134,8 @@ func consume(t *testing.T, w *fixture, h wire.Handler, version int16, a ask, max
 			}
 			if !b.IsControl() {
 				out = append(out, b...)
+			} else if left := w.from(w.partition(a.topic, a.index), a.offset); len(left) > 0 {
+				t.Fatalf("offset %d: a marker, although %d bytes of batches follow", a.offset, len(left))
 			}
 			a.offset, rest = next, more
 		}
@@ -173,11 +175,16 @@ func TestConsumersReadWhatCompactionLeaves(t *testing.T) {
 				for range 8 {
 					start := topic.Offset(rng.Int64N(int64(w.logs[p].high)))
 					limit := int32(rng.IntN(5000))
-					got := consume(t, w, h, int16(4+rng.IntN(14)), ask{"events", 0, start, limit}, limit+int32(rng.IntN(2000)))
+					version := int16(4 + rng.IntN(14))
+					if version == 10 { // see TestKafkaGoGetsNoMarkers
+						version++
+					}
+					got := consume(t, w, h, version, ask{"events", 0, start, limit}, limit+int32(rng.IntN(2000)))
 					if want := w.from(p, start); !bytes.Equal(got, want) {
 						t.Fatalf("from %d: read %d bytes, wanted %d", start, len(got), len(want))
 					}
 					produceSome()
+					synctest.Wait() // for the watch, or the earlier end would look like a final gap
 				}
 			})
 		})
@@ -195,7 +202,7 @@ func TestOffsetsWithoutRecordsCountAsABatch(t *testing.T) {
 		for minBytes, wait := range map[int32]time.Duration{1: 0, markerSize: 0, markerSize + 1: 300 * time.Millisecond} {
 			start := time.Now()
 			got := only(t, serve(t, h, w.request(12, 300, minBytes, 1<<20, ask{"events", 0, 50, 1 << 20})))
-			if took := time.Since(start); took != wait || len(got.RecordBatches) != markerSize+1 {
+			if took := time.Since(start); took != wait || len(got.RecordBatches) != markerSize {
 				t.Errorf("min_bytes %d: %d bytes after %s, wanted one marker after %s", minBytes, len(got.RecordBatches), took, wait)
 			}
 		}

@@ -18,13 +18,15 @@ const smallBatch = 4 << 10
 type cutter struct {
 	records *gathered // where the batches go
 	scratch *scratch
-	next    topic.Offset // the offset after the last batch, initially the one that the client requested
+	next    topic.Offset // the first offset that has not been examined
 	budget  int64        // maximum bytes of records
 	due     bool         // the first batch is returned even if it is larger than budget
 	epoch   int32        // the leader epoch of the location's batches, if these have none
 	until   topic.Offset // later batches may belong to open transactions; 0: none does
 
 	taken func(b record.Batch, base topic.Offset, l *segment.Location) // is called with each chosen batch; may be nil
+
+	spent func(b record.Batch, delta int32) bool // reports whether to leave out a batch that begins before next; may be nil
 
 	extend bool // the last slice of records ends where scratch continues
 }
@@ -33,7 +35,7 @@ type cutter struct {
 // one exceeds the budget. data is the location's bytes, verified.
 //
 // A batch of a level-0 segment has neither offset nor leader epoch. cut stamps both into a copy of its header, and
-// refers to the rest in the cache. Offsets after the last batch get a marker.
+// refers to the rest in the cache. Unless the result is full, next is the end of the location afterwards.
 func (c *cutter) cut(data []byte, l *segment.Location) (full bool, err error) {
 	base := l.Base
 	c.epoch = l.LeaderEpoch()
@@ -55,7 +57,7 @@ func (c *cutter) cut(data []byte, l *segment.Location) (full bool, err error) {
 			break
 		}
 		base += topic.Offset(b.LastOffsetDelta()) + 1
-		if base > c.next {
+		if base > c.next && !c.leavesOut(b, first) {
 			size := c.records.size + to - from
 			if !c.fits(size, len(b)) {
 				full = true
@@ -84,10 +86,14 @@ func (c *cutter) cut(data []byte, l *segment.Location) (full bool, err error) {
 	if c.until > 0 {
 		end = min(end, c.until)
 	}
-	if !full && c.next < end {
-		full = c.cover(max(base, l.Base), end)
+	if !full {
+		c.next = max(c.next, end)
 	}
 	return full, nil
+}
+
+func (c *cutter) leavesOut(b record.Batch, first topic.Offset) bool {
+	return c.spent != nil && first < c.next && c.spent(b, int32(c.next-first))
 }
 
 // mark appends the end of a transaction. It reports full if there is no room for it.

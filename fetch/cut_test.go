@@ -74,9 +74,7 @@ func drawLocation(rng *rand.Rand, first topic.Offset, stamped bool) (l segment.L
 		want = append(want, piece{base, widened(recordtest.Batch(out), more)})
 	}
 	if after := topic.Offset(gap()); after > 0 || len(data) == 0 {
-		end := base + max(after, 1)
-		want = append(want, withoutRecords(base, end, 7))
-		base = end
+		base += max(after, 1)
 	}
 	l.Length, l.Empty = uint32(len(data)), uint32(base-first)-l.Records
 	return l, data, want
@@ -114,15 +112,15 @@ func TestCutKeepsBatchesWhole(t *testing.T) {
 			}
 			out, end = append(out, p.batch...), p.end
 		}
+		if !wantFull {
+			end = l.End()
+		}
 		g := c.records
 		if got := flat(g.slices); !bytes.Equal(got, out) || g.size != len(out) || c.next != end || full != wantFull {
 			t.Fatalf("cut %d bytes to %d (full %v), wanted %d bytes to %d (full %v)", len(got), c.next, full, len(out), end, wantFull)
 		}
 		if stamped && g.referred > 1 {
 			t.Fatalf("%d slices of bytes that stand together", g.referred)
-		}
-		if !wantFull && end != l.End() {
-			t.Fatalf("a client would go on at %d, the location ends at %d", end, l.End())
 		}
 		c.scratch.release()
 	})
@@ -131,23 +129,22 @@ func TestCutKeepsBatchesWhole(t *testing.T) {
 // TestOffsetsWithoutRecords: the bytes of a marker, and how many of them cover a range that is longer than a batch can
 // be.
 func TestOffsetsWithoutRecords(t *testing.T) {
-	l := segment.Location{Base: 5, Empty: 3, Epoch: 2}
 	c := newCutter()
-	c.next, c.budget = 6, 78
-	full, err := c.cut(nil, &l)
+	c.next, c.budget, c.epoch = 5, 78, 2
+	c.cover(8)
 	const want = "0000000000000005" + "00000042" + "00000002" + "02" + "c4550fe4" + "0020" + "00000002" +
 		"ffffffffffffffff" + "ffffffffffffffff" + "ffffffffffffffff" + "ffff" + "ffffffff" + "00000001" +
 		"20" + "00" + "00" + "04" + "08" + "00000001" + "0c" + "000000000000" + "00"
-	if got := hex.EncodeToString(flat(c.records.slices)); full || err != nil || got != want {
-		t.Errorf("got %s (%v, %v), wanted %s", got, full, err, want)
+	if got := hex.EncodeToString(flat(c.records.slices)); got != want || got != hex.EncodeToString(withoutRecords(5, 8, 2).batch) {
+		t.Errorf("got %s, wanted %s", got, want)
 	}
 
-	l = segment.Location{Base: 100, Empty: math.MaxUint32, Epoch: 2}
-	for offset, batches := range map[topic.Offset]int{l.Base: 3, l.Base + math.MaxInt32 - 1: 3, l.Base + math.MaxInt32: 2, l.End() - 1: 1} {
+	l := segment.Location{Base: 100, Empty: math.MaxUint32, Epoch: 2}
+	for offset, batches := range map[topic.Offset]int{l.Base: 3, l.Base + 1: 2, l.Base + math.MaxInt32: 2, l.End() - 1: 1} {
 		c := newCutter()
 		c.next, c.budget = offset, 1000
-		if full, err := c.cut(nil, &l); full || err != nil || c.next != l.End() {
-			t.Errorf("from %d: %d bytes to %d (%v, %v), wanted them to %d", offset, c.records.size, c.next, full, err, l.End())
+		if c.cover(l.End()); c.next != l.End() {
+			t.Errorf("from %d: %d bytes to %d, wanted them to %d", offset, c.records.size, c.next, l.End())
 		}
 		next := offset
 		for rest := flat(c.records.slices); len(rest) > 0; batches-- {

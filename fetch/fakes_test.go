@@ -55,6 +55,8 @@ type fixture struct {
 type fakeLog struct {
 	start     topic.Offset
 	high      topic.Offset
+	stopped   bool
+	withheld  topic.Offset // offsets from here on have yet to be copied again; 0: none
 	locations []segment.Location
 	written   []byte // the batches as a consumer must see them, stamped
 	starts    []int  // where in written the batch that holds each offset begins
@@ -244,12 +246,18 @@ func (w *fixture) Plan(_ context.Context, queries []segment.PlanQuery) ([]segmen
 			continue
 		}
 		out[i] = segment.PartitionPlan{LogStart: l.start, HighWatermark: l.high, LastStable: l.high}
-		if q.Offset < l.start {
+		switch {
+		case q.Offset < l.start:
+			continue
+		case l.stopped && q.Offset == l.high:
+			out[i].Code, out[i].Stopped = kafka.TopicAuthorizationFailed, true
+		case l.withheld > 0 && q.Offset >= l.withheld:
+			out[i] = segment.PartitionPlan{Code: kafka.KafkaStorageError}
 			continue
 		}
 		size := int64(0)
 		for _, loc := range l.locations {
-			if loc.End() > q.Offset && size < q.MaxBytes {
+			if loc.End() > q.Offset && size < q.MaxBytes && (l.withheld == 0 || loc.Base < l.withheld) {
 				out[i].Locations = append(out[i].Locations, loc)
 				size += int64(loc.Length)
 			}
@@ -396,7 +404,7 @@ func (x *fakeWatch) Add(partitions []topic.Partition) error {
 	for _, p := range partitions {
 		x.added[p] = true
 		if l := x.w.logs[p]; l != nil {
-			events = append(events, &segment.Event{Partition: p, LogStart: l.start, HighWatermark: l.high})
+			events = append(events, &segment.Event{Partition: p, LogStart: l.start, HighWatermark: l.high, Stopped: l.stopped})
 		} else {
 			events = append(events, &segment.Event{Partition: p, Removed: true})
 		}

@@ -33,6 +33,8 @@ type fetch struct {
 	convoy      int64      // the unit of distances, if the consumer is in a convoy; otherwise 0
 	narrowed    bool       // the response spans few segments
 	crowded     bool       // see crowd
+	keepsGaps   bool       // it doesn't cross gaps, because a share group must learn of them
+	own         bool       // it is the agent's, for a mirror
 	company     []*readers // for each writer in whose segments the consumer is in a convoy
 	reads       []*chunk.Read
 	scratch     scratch
@@ -64,13 +66,18 @@ type part struct {
 	replanned     bool         // see replan
 	code          int16
 	denied        string // why the ACLs deny the topic
+	stopped       bool   // it is at the end of a mirror that has stopped
+	crossed       crossing
 	view          view
 	reads         []*chunk.Read
 	chosen        int64        // bytes of reads
 	left          bool         // no more locations are chosen
 	reached       topic.Offset // the end of the last location that was read
+	passed        topic.Offset // the end of what was read, if that had no batch for the client
 	out           answered
 }
+
+func newPart(w wanted) part { return part{wanted: w, crossed: crossing{from: w.offset}} }
 
 // begin applies the request to its session. It reports false if it has answered the request.
 func (f *fetch) begin(r *wire.Request, reply func(wire.Reply)) bool {
@@ -117,16 +124,20 @@ func (f *fetch) serve(ctx context.Context) wire.Reply {
 	f.scratch.pool = f.h.scratch
 	f.parts = make([]part, len(f.wants))
 	for i := range f.wants {
-		f.parts[i].wanted = f.wants[i]
+		f.parts[i] = newPart(f.wants[i])
 	}
 	f.resolve(ctx)
 	f.redirect(ctx)
-	f.look(ctx)
-	if f.trace != nil {
-		f.trace.planned = f.trace.tracer.Now()
+	for more := true; more; more = f.readsOn() {
+		f.look(ctx)
+		if f.trace != nil {
+			f.trace.planned = f.trace.tracer.Now()
+		}
+		f.allowed = f.allowance()
+		f.read(ctx)
 	}
-	f.allowed = f.allowance()
-	f.read(ctx)
+	f.coverGaps()
+	f.reportStops()
 	if f.trace != nil {
 		f.trace.read = f.trace.tracer.Now()
 	}

@@ -92,7 +92,7 @@ func (f *fetch) lookOnce(wake func()) summary {
 		if p.internal {
 			p.view = p.fromState.view
 		} else {
-			p.view = h.planner.look(now, f.since, p.partition, p.offset, max(1, min(int64(p.maxBytes), f.maxBytes())), room, f.committed())
+			f.lookAt(now, p, room)
 			room -= len(p.view.locations)
 			watched = append(watched, p.partition)
 		}
@@ -100,8 +100,8 @@ func (f *fetch) lookOnce(wake func()) summary {
 		switch v.verdict {
 		case ready:
 			if !v.tail && !p.internal && !f.paced && f.reader != 0 {
-				all, offsets := &h.planner.tracks[p.partition].scans, window(v, p.offset, memory/2/int64(len(f.parts)))
-				me := all.note(now, f.reader, int64(p.offset))
+				all, offsets := &h.planner.tracks[p.partition].scans, window(v, p.crossed.from, memory/2/int64(len(f.parts)))
+				me := all.note(now, f.reader, int64(p.crossed.from))
 				mine, s.lead = append(mine, me), max(s.lead, all.lead(me, offsets, scanReach*offsets))
 			}
 			n := min(v.bytes, int64(max(p.maxBytes, 0)), left)
@@ -110,6 +110,10 @@ func (f *fetch) lookOnce(wake func()) summary {
 			}
 			s.bytes += n
 			left -= n
+		case atFinalGap:
+			s.bytes += markerSize
+		case atEnd:
+			s.errors = s.errors || (p.stopped && !f.own)
 		case asking:
 			s.open = true
 			s.blank = s.blank || !v.known
@@ -120,8 +124,9 @@ func (f *fetch) lookOnce(wake func()) summary {
 				s.urgent = true
 				break
 			}
-			s.errors = true
-			s.refused = append(s.refused, i)
+			if s.errors = true; v.code != kafka.KafkaStorageError {
+				s.refused = append(s.refused, i)
+			}
 		}
 	}
 	if len(mine) > 0 {
@@ -137,6 +142,23 @@ func (f *fetch) lookOnce(wake func()) summary {
 	}
 	h.ask()
 	return s
+}
+
+// lookAt finds out what a partition has for the request, in at most room locations. The caller holds the handler's lock.
+func (f *fetch) lookAt(now time.Duration, p *part, room int) {
+	if p.view.withheld {
+		return // a track keeps few negative answers, so many requests that looked again would ask in turns without a pause
+	}
+	planner := f.h.planner
+	if !f.keepsGaps && planner.cross(now, p.partition, p.offset, &p.crossed, f.committed()) && !f.showsMarkers() {
+		p.view = planner.tracks[p.partition].ends()
+		p.view.verdict = atFinalGap
+		return
+	}
+	p.view = planner.look(now, f.since, p.partition, p.crossed.from, max(1, min(int64(p.maxBytes), f.maxBytes())), room, f.committed())
+	if p.view.withheld && p.view.code == kafka.TopicAuthorizationFailed {
+		p.stopped, p.view.verdict = true, atEnd
+	}
 }
 
 // until returns when to answer if nothing changes.

@@ -23,7 +23,7 @@ func (h *Handler) Read(ctx context.Context, req *kmsg.FetchRequest) (*kmsg.Fetch
 	if own.Version = 12; len(req.Topics) > 0 && req.Topics[0].TopicID != [16]byte{} {
 		own.Version = 13
 	}
-	f := &fetch{h: h, req: &own, version: own.Version, start: h.now(), wants: wantsOf(&own),
+	f := &fetch{h: h, req: &own, own: true, version: own.Version, start: h.now(), wants: wantsOf(&own),
 		refused: func(string, int16, string) {}, allowance: func() int64 { return math.MaxInt64 }}
 	h.mu.Lock()
 	h.checkIncarnation()

@@ -23,10 +23,12 @@ const (
 type verdict uint8
 
 const (
-	// ready: the locations cover the offset. If they have no records from it on, the answer is a marker.
+	// ready: the locations cover the offset. They may have no records from it on.
 	ready verdict = iota + 1
 	// atEnd: the offset is the high watermark; there is nothing to read yet.
 	atEnd
+	// atFinalGap: no offset up to the end has a record, so the answer is a marker.
+	atFinalGap
 	// asking: a query to the control plane is open. Its answer wakes the waiters.
 	asking
 	// unavailable: the last query failed within AskBackoff, and no known location has the offset.
@@ -39,6 +41,7 @@ const (
 type view struct {
 	verdict   verdict
 	code      int16 // Kafka error code when refused
+	withheld  bool  // the refusal is about this offset only, which is in range
 	known     bool  // there has been a confirmed read, so the offsets below may be sent to clients
 	logStart  topic.Offset
 	high      topic.Offset
@@ -81,7 +84,9 @@ type track struct {
 	negatives []negative
 	scans     scans
 	history   history
-	removed   bool // the watch has dropped it; if a confirmed read finds it again, it is watched again
+	life      uint64 // changes when earlier answers become invalid
+	stopped   bool   // it is a mirror that has stopped, or a mirror of one. Only a plan tells whether more records can come
+	removed   bool   // the watch has dropped it; if a confirmed read finds it again, it is watched again
 	waiting   waiting
 	used      time.Duration
 	place     *list.Element
@@ -110,7 +115,13 @@ type negative struct {
 	code   int16
 	offset topic.Offset
 	tick   uint64
+	// withheld means that the offset is in range, and that others may be readable: it is the end of a stopped mirror, or has yet to be
+	// copied again.
+	withheld bool
 }
+
+// ofAllOffsets reports whether the answer is about the whole partition.
+func (no negative) ofAllOffsets() bool { return no.code != kafka.OffsetOutOfRange && !no.withheld }
 
 // pendingQuery is a plan query without an answer yet. tick orders it and the arrival of requests: a negative answer counts
 // only for requests that arrived before the query was asked.
@@ -135,7 +146,8 @@ type planner struct {
 	dirty   []topic.Partition
 	raised  []pendingQuery
 	tick    uint64
-	held    int // locations
+	lives   uint64 // the latest track.life
+	held    int    // locations
 }
 
 func newPlanner(cfg *Config) *planner {
@@ -151,14 +163,14 @@ func (p *planner) arrive() uint64 { return p.tick }
 // a query. committed means read_committed.
 func (p *planner) look(now time.Duration, since uint64, part topic.Partition, offset topic.Offset, maxBytes int64, most int, committed bool) view {
 	t := p.track(now, part)
-	v := view{known: t.confirmed, logStart: t.logStart, high: t.high, stable: t.stable}
+	v := t.ends()
 	end := t.high
 	if committed {
 		end = t.stable
 	}
 	for _, no := range t.negatives {
-		if no.tick > since && (no.offset == offset || no.code != kafka.OffsetOutOfRange) {
-			v.verdict, v.code = refused, no.code
+		if no.tick > since && (no.offset == offset || no.ofAllOffsets()) {
+			v.verdict, v.code, v.withheld = refused, no.code, no.withheld
 			return v
 		}
 	}
@@ -166,13 +178,18 @@ func (p *planner) look(now time.Duration, since uint64, part topic.Partition, of
 		if p.collect(now, t, offset, maxBytes, most, committed, &v) {
 			return v
 		}
-		if offset >= end && offset <= t.high && (t.live || t.read > since) {
+		if offset >= end && offset <= t.high && ((t.live && !t.stopped) || t.read > since) {
 			v.verdict = atEnd
 			return v
 		}
 	}
 	v.verdict = p.ask(now, t, offset)
 	return v
+}
+
+// ends returns a view without a verdict.
+func (t *track) ends() view {
+	return view{known: t.confirmed, logStart: t.logStart, high: t.high, stable: t.stable}
 }
 
 // ask raises a query about an offset, unless one is open or has failed within AskBackoff.
@@ -354,17 +371,19 @@ func (p *planner) answer(now time.Duration, q pendingQuery, plan *segment.Partit
 	t.close(q)
 	t.hasFail = false
 	if plan.Code != 0 {
-		if plan.Code == kafka.TopicAuthorizationFailed {
+		if plan.Stopped {
+			t.raise(plan.LogStart, plan.HighWatermark, plan.LastStable)
+		} else if plan.Code == kafka.TopicAuthorizationFailed {
 			p.invalidate(t)
 			t.removed = true
 		}
-		t.addNegative(negative{code: plan.Code, offset: q.Offset, tick: q.tick})
+		t.addNegative(negative{code: plan.Code, offset: q.Offset, tick: q.tick, withheld: plan.Stopped || plan.Code == kafka.KafkaStorageError})
 		t.waiting.wakeAll()
 		return
 	}
 	t.raise(plan.LogStart, plan.HighWatermark, plan.LastStable)
 	t.read = max(t.read, q.tick)
-	t.negatives = slices.DeleteFunc(t.negatives, func(no negative) bool { return no.code != kafka.OffsetOutOfRange && no.tick < q.tick })
+	t.negatives = slices.DeleteFunc(t.negatives, func(no negative) bool { return no.ofAllOffsets() && no.tick < q.tick })
 	if t.removed {
 		t.removed, t.fresh = false, true
 		p.dirty = append(p.dirty, t.partition)
@@ -488,7 +507,8 @@ func (p *planner) gone(part topic.Partition) {
 // an answer in flight may bring lower ones, and clients must never see ends go back (I9).
 func (p *planner) invalidate(t *track) {
 	p.forget(t)
-	t.live, t.read = false, 0
+	p.lives++
+	t.live, t.read, t.life = false, 0, p.lives
 }
 
 // event applies an event from the watch.
@@ -509,7 +529,11 @@ func (p *planner) event(now time.Duration, ev *segment.Event) {
 	bytes, grown := t.tail.event(now, ev, recentPerPartition)
 	p.held += grown
 	p.shrink(t)
+	t.stopped = ev.Stopped
 	switch {
+	case ev.Stopped:
+		t.read = 0 // earlier reads may have been before the stop
+		t.waiting.wakeAll()
 	case !known || (bytes == 0 && t.high > high):
 		t.waiting.wakeAll() // there are new records, but their locations are unknown
 	case stable < high && t.stable > stable:

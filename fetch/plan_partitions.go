@@ -15,7 +15,8 @@ func (p *planner) track(now time.Duration, part topic.Partition) *track {
 		if len(p.tracks) >= p.cfg.MaxPartitions {
 			p.drop(p.recent.Front().Value.(*track))
 		}
-		t = &track{partition: part, fresh: true}
+		p.lives++
+		t = &track{partition: part, life: p.lives, fresh: true}
 		t.place = p.recent.PushBack(t)
 		p.tracks[part] = t
 		p.dirty = append(p.dirty, part)

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/chunk"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -99,9 +100,12 @@ func (f *fetch) codeFor(code int16) int16 {
 // cut adds the batches of a partition to the response. It releases a chunk at once if the response does not refer to
 // it.
 func (f *fetch) cut(ctx context.Context, p *part, left int64, due bool) error {
-	c := cutter{records: &p.out.records, scratch: &f.scratch, next: p.offset, budget: min(int64(max(p.maxBytes, 0)), left), due: due, until: p.view.until}
+	c := cutter{records: &p.out.records, scratch: &f.scratch, next: p.crossed.from, budget: min(int64(max(p.maxBytes, 0)), left), due: due, until: p.view.until}
 	if f.trace != nil {
 		c.taken = f.trace.finder(p)
+	}
+	if f.showsMarkers() {
+		c.spent = func(b record.Batch, delta int32) bool { return f.h.endsBefore(ctx, b, delta) }
 	}
 	for _, read := range p.reads {
 		data, err := f.h.reader.Await(ctx, read)
@@ -115,6 +119,9 @@ func (f *fetch) cut(ctx context.Context, p *part, left int64, due bool) error {
 		}
 		if p.reached = read.Location.End(); err != nil || full {
 			return err
+		}
+		if p.out.records.size == 0 {
+			p.passed, p.crossed.epoch = c.next, c.epoch
 		}
 	}
 	return nil
@@ -141,7 +148,7 @@ func (f *fetch) replan(ctx context.Context, p *part, left int64, due bool) error
 	for {
 		woken := make(chan struct{})
 		f.h.mu.Lock()
-		p.view = f.h.planner.look(f.h.now(), since, p.partition, p.offset, max(1, min(int64(p.maxBytes), left)), f.h.cfg.MaxRequestLocations, f.committed())
+		p.view = f.h.planner.look(f.h.now(), since, p.partition, p.crossed.from, max(1, min(int64(p.maxBytes), left)), f.h.cfg.MaxRequestLocations, f.committed())
 		w := &waiter{need: 1, wake: func() { close(woken) }}
 		if p.view.verdict == asking {
 			f.h.planner.wait(w, []topic.Partition{p.partition})

@@ -61,11 +61,16 @@ func (f *fetch) mentioned() []answered {
 		p := &f.parts[i]
 		f.raiseEnds(p)
 		o := &p.out
+		if f.showsMarkers() && o.code == 0 && o.records.size == 0 && p.crossed.from > p.offset {
+			o.high, o.stable = p.offset, min(o.stable, p.offset) // or kafka-go takes the empty answer for a broken one, and reconnects
+		}
 		if f.session != nil && !f.session.mustMention(p.ref, o.code, o.high, o.logStart, o.records.size) && f.incremental {
 			continue
 		}
 		if p.denied != "" {
 			o.why = p.denied
+		} else if p.stopped {
+			o.why = mirrorStopped
 		} else if o.code == kafka.TopicAuthorizationFailed && p.share != "" {
 			o.why = topic.MissingGrant(f.h.deps.Group, "fetch", p.share, p.topicName) + ", or its binding is not for this share"
 		}

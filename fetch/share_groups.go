@@ -216,6 +216,7 @@ func (s *shareFetch) await(ctx context.Context, until time.Duration, minBytes in
 	s.waiting, f.noWait = f, s.hurried
 	s.h.mu.Unlock()
 	f.look(ctx)
+	s.noteStops()
 	s.h.mu.Lock()
 	defer s.h.mu.Unlock()
 	s.h.parked.leave(f)

@@ -35,7 +35,7 @@ func (s *shareFetch) newFetch(ctx context.Context, wants []wanted) *fetch {
 		f.req.IsolationLevel = 1
 	}
 	for i := range wants {
-		f.parts[i].wanted = wants[i]
+		f.parts[i] = newPart(wants[i])
 	}
 	f.scratch.pool = h.scratch
 	h.mu.Lock()
@@ -71,6 +71,7 @@ func (s *shareFetch) read(ctx context.Context, left int64) (progress bool) {
 	if t := s.h.deps.Tracer; t != nil {
 		f.trace = &fetchTrace{tracer: t, clientID: s.from.ClientID, arrived: t.Now()}
 	}
+	f.keepsGaps = true
 	f.locate(ctx, parts)
 	if f.trace != nil {
 		f.trace.planned = f.trace.tracer.Now()
@@ -303,7 +304,15 @@ const shortGap = 64
 // finalGap returns how many offsets a batch covers after its last record, or 0 if they are few or unknown. In a mirror they may be
 // millions, and the batch would be sent again for each part of them that is acquired.
 func (h *Handler) finalGap(ctx context.Context, b record.Batch) int32 {
-	if b.LastOffsetDelta()-b.NumRecords() < shortGap || h.sched.Wait(ctx, sched.Never, h.inflating) != 0 {
+	if b.LastOffsetDelta()-b.NumRecords() < shortGap {
+		return 0
+	}
+	return h.gapAtEnd(ctx, b)
+}
+
+// gapAtEnd returns how many offsets a batch covers after its last record, or 0 if that is unknown.
+func (h *Handler) gapAtEnd(ctx context.Context, b record.Batch) int32 {
+	if h.sched.Wait(ctx, sched.Never, h.inflating) != 0 {
 		return 0
 	}
 	defer func() { h.inflating <- struct{}{} }()

@@ -67,8 +67,7 @@ func (q *oneQueue) CallQueues(_ context.Context, _ *wire.Request, c *queuepb.Cal
 	return &queuepb.Answer{LockMs: 30_000, Partitions: []*queuepb.PartitionAnswer{a}}, nil
 }
 
-// fetch sends a request, and returns the offsets of the records in its answer.
-func (q *oneQueue) fetch(req kmsg.ShareFetchRequest) (offsets []int64) {
+func (q *oneQueue) answer(req kmsg.ShareFetchRequest) kmsg.ShareFetchResponse {
 	req.Version, req.GroupID, req.MemberID, req.MaxRecords = 2, new("g"), new("m"), 500
 	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: q.at.Topic, Partitions: []kmsg.ShareFetchRequestTopicPartition{{}}}}
 	replies := make(chan wire.Reply, 1)
@@ -78,6 +77,12 @@ func (q *oneQueue) fetch(req kmsg.ShareFetchRequest) (offsets []int64) {
 	if err := resp.ReadFrom(bytes.Join(reply.Gathered, nil)); err != nil {
 		q.t.Fatal(err)
 	}
+	return resp
+}
+
+// fetch sends a request, and returns the offsets of the records in its answer.
+func (q *oneQueue) fetch(req kmsg.ShareFetchRequest) (offsets []int64) {
+	resp := q.answer(req)
 	if len(resp.Topics) == 0 || len(resp.Topics[0].Partitions[0].Records) == 0 {
 		return nil
 	}

@@ -27,6 +27,8 @@ type PartitionPlan struct {
 	// Locations are contiguous. The first one contains the requested offset. There are none if that offset is outside of
 	// [LogStart, HighWatermark).
 	Locations []Location
+	// Stopped means that the offset is the end of a mirror that gets no more records. Code is 29 then, and the ends are set.
+	Stopped bool
 }
 
 // Event is a change of a watched partition.
@@ -34,6 +36,8 @@ type Event struct {
 	Partition topic.Partition
 	// Removed means that the topic is deleted or no longer granted. The other fields are not set then.
 	Removed bool
+	// Stopped means that the topic is a mirror that has stopped, or a mirror of one. A reader at the end must ask for a plan.
+	Stopped bool
 	// Reset means that events before this one were dropped. So Locations don't continue the last ones.
 	Reset bool
 	// LogStart and HighWatermark never decrease while a partition is watched. In the first event after an Add, they

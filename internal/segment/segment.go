@@ -233,6 +233,9 @@ func (l *Location) Batch() record.Batch {
 // Offsets is the number of offsets that the location covers.
 func (l *Location) Offsets() int64 { return int64(l.Records) + int64(l.Empty) }
 
+// IsGap reports whether the location has neither records nor the end of a transaction.
+func (l *Location) IsGap() bool { return l.Length == 0 && l.Marker.Kind == NoMarker }
+
 // LeaderEpoch is the leader epoch of the records.
 func (l *Location) LeaderEpoch() int32 {
 	if l.Epoch == 0 {

@@ -29,7 +29,11 @@ var consumerProfiles = []consumerProfile{
 	{"tailer", 17, true, segment.TimestampLatest, false, true, false},
 	{"seeker", 4, false, segment.TimestampEarliest, true, true, false},
 	{"visitor", 13, true, segment.TimestampEarliest, true, false, true},
+	{"kafka-go", kafkaGoVersion, false, segment.TimestampEarliest, true, true, false},
 }
+
+// kafkaGoVersion is that of a client that asks for one partition, and would take the marker of a gap for a record.
+const kafkaGoVersion = 10
 
 // consumer reads every partition of its topics to the end, moving from agent to agent. The agent's fetchChecks compare each response
 // with its request, so the records read from a partition since the last seek are contiguous.
@@ -60,7 +64,10 @@ type position struct {
 func newConsumer(r *readPath, number int, h consumerProfile, partitions int) *consumer {
 	c := &consumer{consumerProfile: h, w: r.w, r: r}
 	c.name = fmt.Sprintf("%s-%d", h.name, number)
-	if h.permanent {
+	if h.version == kafkaGoVersion {
+		_, p := placeOf(r.w.rng.Int32N(int32(partitions)))
+		c.add(p)
+	} else if h.permanent {
 		for i := range int32(partitions) {
 			_, p := placeOf(i)
 			c.add(p)
@@ -347,11 +354,17 @@ func (c *consumer) take(n *wantedAt, answer *kmsg.FetchResponseTopicPartition) {
 	}
 }
 
+// atFinalGap reports whether the consumer stays before the last offsets of a partition, because it gets no marker for them.
+func (c *consumer) atFinalGap(p *position, e ends) bool {
+	unread := func(l placed) bool { return !l.erased && l.base+topic.Offset(l.records) > max(p.next, e.logStart) }
+	return c.version == kafkaGoVersion && p.next >= 0 && p.next < e.high && !slices.ContainsFunc(c.w.checks.log[p.partition], unread)
+}
+
 // unread describes the unread parts of the partitions that still exist.
 func (c *consumer) unread() string {
 	for _, p := range c.positions {
 		e := c.r.truth(p.partition)
-		if _, there := c.r.alive[p.partition.Topic]; there && p.next != e.high {
+		if _, there := c.r.alive[p.partition.Topic]; there && p.next != e.high && !c.atFinalGap(p, e) {
 			return fmt.Sprintf("%s is at %d of %s, which is [%d,%d)", c.name, p.next, p.partition, e.logStart, e.high)
 		}
 	}

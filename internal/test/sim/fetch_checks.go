@@ -181,7 +181,11 @@ func (k *fetchChecks) partition(x *fetchExchange, n *wantedAt, p *kmsg.FetchResp
 	truth := w.readPath.truth(n.partition)
 	switch p.ErrorCode {
 	case 0:
-		k.reportedEnds(n, ends{topic.Offset(p.LogStartOffset), topic.Offset(p.HighWatermark)}, truth, x.version)
+		reported := ends{topic.Offset(p.LogStartOffset), topic.Offset(p.HighWatermark)}
+		if x.version == kafkaGoVersion && len(p.RecordBatches) == 0 && reported.high == n.offset { // at a gap, it is told its own offset
+			reported.high = max(reported.high, k.told[n.partition].high)
+		}
+		k.reportedEnds(n, reported, truth, x.version)
 		k.records(x, n, p)
 	case kafka.OffsetOutOfRange:
 		w.saw("out of range")
@@ -229,8 +233,8 @@ func (k *fetchChecks) reportedEnds(n *wantedAt, e, truth ends, version int16) {
 }
 
 // records checks that a response is a contiguous run of whole batches, starting with the one that holds the offset. Each must match
-// what was placed there byte for byte, with its offset and epoch. Records that compaction removed are replaced by a control batch or
-// omitted.
+// what was placed there byte for byte, with its offset and epoch. Records that compaction removed are omitted. Only a response
+// without records may have control batches for them.
 func (k *fetchChecks) records(x *fetchExchange, n *wantedAt, p *kmsg.FetchResponseTopicPartition) {
 	w := k.f.w
 	if len(p.RecordBatches) == 0 {
@@ -254,6 +258,9 @@ func (k *fetchChecks) records(x *fetchExchange, n *wantedAt, p *kmsg.FetchRespon
 		}
 		if b.IsControl() {
 			w.saw("offsets without records")
+			if x.version == kafkaGoVersion || !record.Batch(p.RecordBatches).IsControl() {
+				w.violated("I9: %s gives %s a needless marker for the gap of %s at %d", k.f.name, x.from.name, n.partition, n.end)
+			}
 			for n.end = topic.Offset(b.BaseOffset()) + topic.Offset(b.LastOffsetDelta()) + 1; at < len(log) && log[at].base < n.end; at++ {
 				if !log[at].erased || log[at].base+topic.Offset(log[at].records) > n.end {
 					w.violated("I9: %s returns a batch without records of %s up to %d, there is %s at %d", k.f.name, n.partition, n.end, log[at].copy, log[at].base)

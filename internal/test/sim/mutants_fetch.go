@@ -57,6 +57,16 @@ var fetchMutants = []Mutant{
 		New: "!v.known && code == 0 && !$on",
 	},
 	{
+		Name: "give kafka-go a marker for a gap", Breaks: "I9: a client that shows markers gets none for a gap",
+		File: "fetch/gaps.go", In: "(*fetch).showsMarkers", Seeds: 300,
+		Old: "f.version == 10", New: "f.version == 10 && !$on",
+	},
+	{
+		Name: "cross records as if they were a gap", Breaks: "I9: a response skips only offsets without records",
+		File: "fetch/gaps.go", In: "(*planner).cross", Seeds: 100,
+		Old: "!l.IsGap()", New: "(!l.IsGap() && !($on && l.Empty > 0))",
+	},
+	{
 		Name: "restamp with the end", Breaks: "I9: a batch carries the offset of its first record",
 		File: "fetch/cut.go", In: "(*cutter).cut", Seeds: 100,
 		Old: "c.stamp(b, first)",

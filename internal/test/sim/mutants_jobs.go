@@ -100,9 +100,9 @@ var jobsMutants = []Mutant{
 	},
 	{
 		Name: "say nothing about offsets without records", Breaks: "I9: a consumer gets past offsets that have no records",
-		File: "fetch/empty.go", In: "(*cutter).cover", Seeds: 100,
-		Old: "for base < end {",
-		New: "for base < end && !$on {",
+		File: "fetch/gaps.go", In: "(*cutter).cover", Seeds: 100,
+		Old: "for c.next < end {",
+		New: "for c.next < end && !$on {",
 	},
 	{
 		Name: "remove a tombstone too early", Breaks: "I9: a consumer that pauses for less than delete.retention.ms learns of every deletion",
