@@ -123,7 +123,7 @@ func (s *State) compact(l *lease, c *controlpb.FinishTaskCommand, r *Result) {
 	if len(c.GetPartitions()) > 0 {
 		changed := s.changed(l, c.GetRanges(), r.Codes)
 		for _, done := range c.GetPartitions() {
-			s.logCompacted(l, done, changed)
+			s.logCompacted(l, done, changed, r)
 		}
 	}
 }

@@ -111,13 +111,13 @@ func (s *State) changed(l *lease, ranges []*controlpb.CompactedRange, codes []in
 
 // logCompacted records the result of a log compaction in a partition. If a range was refused, records with the same key may be
 // left, and the next log compaction compares all keys again.
-func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, changed map[uint32]bool) {
+func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, changed map[uint32]bool, r *Result) {
 	t, at, ok := s.leasedPartition(l, done.GetPartition())
 	if !ok {
 		return
 	}
 	p := s.index.partitions.Mut(at)
-	s.tombstonesRemoved(t, p, done)
+	s.tombstonesRemoved(t, p, done, r)
 	p.keys.last = s.clock.StateTime
 	if p.keys.stale {
 		p.keys.stale = false

@@ -86,7 +86,8 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) base.Status {
 	if !replaces && o.GetAgentGroup() != "" {
 		s.makeRoomForOffsets(owner, 1)
 	}
-	s.groups.setOffset(g, key, CommittedOffset{Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: sent}, s.clock.StateTime, s.limits.OffsetsRetention)
+	committed := CommittedOffset{Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: sent}
+	s.groups.setOffset(g, key, s.pastGap(key, committed), s.clock.StateTime, s.limits.OffsetsRetention)
 	return base.Status{}
 }
 

@@ -15,6 +15,7 @@ func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, 
 	for i := range t.Partitions {
 		at := topic.Partition{Topic: t.ID, Index: i}
 		left, _ := s.StoredBytes(at)
+		before := count.Records
 		for e := range reader.from(s, at, 0, visited) {
 			left -= int64(e.length)
 			tooOld := limit.GetMs() >= 0 && max(now-e.committed, 0) >= limit.GetMs()
@@ -27,6 +28,7 @@ func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, 
 			}
 			count.Records += min(int64(e.records), e.end()-reader.p.logStart)
 		}
+		count.PartitionRecords = append(count.PartitionRecords, count.Records-before)
 		// visited pauses this scan after a number of index entries. If the loop above ends early, entryReader doesn't tell visited about the
 		// last entries that it has read. So count them here, or the scan would pause too rarely.
 		visited(base.EachPart)

@@ -173,7 +173,7 @@ func (s *State) noteProgress(c *controlpb.MirrorsCommand, r *Result) {
 		case m == nil:
 		// The agent stops the mirror. Ignore its progress: the source may have been deleted and created again under the same name.
 		case news.GetStop() != "":
-			s.failMirror(m, t, news.GetStop())
+			s.failMirror(m, t, news.GetStop(), r)
 		default:
 			s.noteNews(x, m, t, news, r)
 		}

@@ -115,6 +115,7 @@ func (c mirrorChange) resume(x lostSource, r *Result) {
 	}
 	m := s.makeWritable(t, true)
 	s.schemas.Promote(&t.topic)
+	s.moveOffsetsPastGaps(t.topic.ID)
 	s.recordMirror(c.by, m, "fail over mirror %s of %s: %d offsets were known to be missing, and %d are skipped",
 		t.topic.Name, mirroring.Name(m.GetSource()), behind, skipped)
 }

@@ -143,7 +143,7 @@ func (s *State) sourceChanged(id topic.ID, r *Result) {
 func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32, config map[string]string, r *Result) {
 	if everFiltered(m) && !t.topic.Config.Cleanup.Keyed() {
 		if c, why := s.parseConfig(config); why.Code == 0 && c.Cleanup.Keyed() {
-			s.failMirror(m, t, "its source has turned compaction on, and what its filter has withheld so far has deleted no keys: create another mirror")
+			s.failMirror(m, t, "its source has turned compaction on, and what its filter has withheld so far has deleted no keys: create another mirror", r)
 			return
 		}
 	}
@@ -222,7 +222,7 @@ func (s *State) filterChanged(m *mirrorpb.Mirror, t *topicEntry, emptied bool) {
 }
 
 // tombstonesRemoved runs after a log compaction of a source. It stops each mirror that may have missed a removed tombstone.
-func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *controlpb.CompactedPartition) {
+func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *controlpb.CompactedPartition, r *Result) {
 	before := done.GetRemoved()
 	// A log compaction that couldn't read all records doesn't say how far it got. So assume that it has removed all expired tombstones.
 	if done.GetEnd() == 0 && s.clock.StateTime-p.keys.since >= source.topic.Config.DeleteRetentionMs {
@@ -231,22 +231,26 @@ func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *contro
 	for m, t := range s.mirrorsOf(p.topic) {
 		// A mirror needs no tombstones if it was created after the source had already removed the records that those tombstones delete.
 		if m.GetState() == following && s.mirrors.position(t.topic.ID, p.index).GetNext() < before && m.GetCreated() <= p.keys.since+s.limits.DeletionDelay.Milliseconds() {
-			s.failMirror(m, t, fmt.Sprintf("partition %d was behind for longer than delete.retention.ms, so it may have keys that its source has deleted", p.index))
+			s.failMirror(m, t, fmt.Sprintf("partition %d was behind for longer than delete.retention.ms, so it may have keys that its source has deleted", p.index), r)
 		}
 	}
 }
 
 // failMirror stops a mirror that can no longer match its source, and records the reason in the audit.
-func (s *State) failMirror(m *mirrorpb.Mirror, t *topicEntry, reason string) {
+func (s *State) failMirror(m *mirrorpb.Mirror, t *topicEntry, reason string, r *Result) {
 	s.stopMirror(m, reason)
 	s.recordMirror(authorOf(m), m, "stop mirror %s: %s", t.topic.Name, reason)
 	s.dropCopiedRetention(m)
+	s.announceStop(t, r)
 }
 
 // dropCopiedRetention removes the retention configs that a stopped mirror has copied from its source. A retention that was set on the
 // mirror itself stays. From then on, retention goes by the mirror's topic configs, which people may alter.
+//
+// A mirror of Kafka keeps the copied retention. It no longer follows its source's log start, so it would keep records for ever that the
+// source's owner wants gone.
 func (s *State) dropCopiedRetention(m *mirrorpb.Mirror) {
-	if s.rules < base.SourceHistoryRules {
+	if s.rules < base.SourceHistoryRules || (fromKafka(m) && s.rules >= base.StoppedMirrorRules) {
 		return
 	}
 	config := map[string]string{}

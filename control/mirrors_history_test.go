@@ -32,7 +32,7 @@ func (b *mirrorBed) keepFor(ms int64) {
 	b.ok(b.change(&controlpb.AlterMirror{Topic: "carts", Settings: &mirrorpb.Settings{Group: "export", FreshnessMs: 100, RetentionMs: ms}}))
 }
 
-func TestI16TheRetentionThatAMirrorHasCopiedDeletesNothing(t *testing.T) {
+func TestI16TheRetentionThatAMirrorHasCopiedDeletesNothingWhileItFollows(t *testing.T) {
 	const all, none = "0 to 10, next 10, missed 0", "10 to 10, next 10, missed 0"
 	stop := func(b *mirrorBed) { b.report("carts", &mirrorpb.Progress{Stop: "gone"}) }
 	for name, c := range map[string]struct {
@@ -41,11 +41,15 @@ func TestI16TheRetentionThatAMirrorHasCopiedDeletesNothing(t *testing.T) {
 	}{
 		"following":        {func(*mirrorBed) {}, all},
 		"after a snapshot": {func(b *mirrorBed) { b.State = restored(b.t, snapshotOf(b.t, b.State), testLimits()) }, all},
-		"stopped":          {stop, all},
+		"stopped":          {stop, none},
 		"deleted and restored": {func(b *mirrorBed) {
 			id := b.id("carts")
 			b.ok(mirrorDeletion("carts"))
 			b.ok(&controlpb.RestoreTopicCommand{Id: id})
+		}, none},
+		"kept once stopped": {func(b *mirrorBed) {
+			stop(b)
+			b.ok(&controlpb.AlterTopicConfigCommand{Id: b.id("carts"), Config: map[string]string{"retention.ms": "-1"}})
 		}, all},
 		"raised at Kafka":  {func(b *mirrorBed) { b.ok(b.promotion(map[string]string{"retention.ms": "-1"})) }, all},
 		"promoted":         {func(b *mirrorBed) { b.ok(b.promotion(b.topic("carts").Overrides)) }, none},

@@ -260,10 +260,10 @@ func TestAMirrorStopsIfItMayHaveMissedATombstone(t *testing.T) {
 	b.write("behind", 49, spanOf(0, 0, 49, 49))
 	b.write("ahead", 50, spanOf(0, 0, 50, 50))
 	task, at := &lease{share: b.names.IDs["default"]}, &controlpb.Partition{TopicId: b.id("orders")}
-	b.logCompacted(task, &controlpb.CompactedPartition{Partition: at, End: 50, Tombstones: true}, nil)
+	b.logCompacted(task, &controlpb.CompactedPartition{Partition: at, End: 50, Tombstones: true}, nil, &Result{})
 	b.now += 24 * 3_600_000
 	b.ok(b.creation("later", "orders", "acme"))
-	b.logCompacted(task, &controlpb.CompactedPartition{Partition: at, End: 50, Removed: 50}, nil)
+	b.logCompacted(task, &controlpb.CompactedPartition{Partition: at, End: 50, Removed: 50}, nil, &Result{})
 	for name, want := range map[string]mirrorpb.State{"behind": stopped, "ahead": following, "later": following} {
 		b.equal(b.MirrorOf(b.topic(name).ID).GetState(), want)
 	}

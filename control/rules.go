@@ -97,4 +97,5 @@ package control
 //	   Until then, no further group gets a grant to read a part of it.
 //	   A mirror copies its source again when its filter hides something, or when the source turns compaction on. It stores its start.
 //	   A filter may have long lists of values. An agent replaces a filter's * that covers a hashed path by a list of fields.
+//	   A stopped mirror of Kafka applies the retention that it has copied. A committed offset in a failover's gap is stored as its end.
 const Rules = 18

@@ -134,7 +134,7 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	if before, _ := g.offsets.Get(o.partition); before.sent > o.offset.sent {
 		return
 	}
-	s.groups.setOffset(s.groups.mut(o.group, s.gen), o.partition, o.offset, s.clock.StateTime, s.limits.OffsetsRetention)
+	s.groups.setOffset(s.groups.mut(o.group, s.gen), o.partition, s.pastGap(o.partition, o.offset), s.clock.StateTime, s.limits.OffsetsRetention)
 }
 
 // Unstable reports whether an open transaction will commit an offset of a consumer group in a partition.

@@ -74,8 +74,11 @@ const (
 	EncryptionRules = 18 // shares switch to encrypted segments, whose secrets the index keeps
 	AbortedGapRules = 18 // a transaction doesn't wait for a batch of an earlier one
 	GuardRules      = 18 // the state refuses access that would leak, always enforces grants, and copies those for all shares
-	ListRules       = 18 // conditions have long lists, and a list of fields replaces a * that covers a hashed path
-	RecopyRules     = 18 // a mirror copies its source again for a narrower filter or for compaction, and stores its start
+
+	StoppedMirrorRules  = 18 // watches learn of a stop, and a stopped mirror of Kafka applies the retention that it has copied
+	FailoverOffsetRules = 18 // a committed offset in a failover's gap is stored as the gap's end
+	ListRules           = 18 // conditions have long lists, and a list of fields replaces a * that covers a hashed path
+	RecopyRules         = 18 // a mirror copies its source again for a narrower filter or for compaction, and stores its start
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

@@ -65,6 +65,7 @@ func (c *Client) plan(ctx context.Context, queries []segment.PlanQuery) ([]segme
 		plans[i] = segment.PartitionPlan{
 			Code: int16(p.GetError()), LogStart: topic.Offset(p.GetLogStart()),
 			HighWatermark: topic.Offset(p.GetHighWatermark()), LastStable: topic.Offset(p.GetLastStable()), Aborted: abortedOf(p.GetAborted()),
+			Stopped: p.GetStopped(),
 		}
 		if plans[i].Locations, err = locations(queries[i].Partition, p.GetExtents(), objects); err != nil {
 			return nil, fmt.Errorf("plan %s: %w", queries[i].Partition, err)
@@ -173,6 +174,16 @@ func (c *Client) Expiring(ctx context.Context, name string, retentionMs, retenti
 		return 0, false, fmt.Errorf("count the records that topic %s would lose: %w", name, err)
 	}
 	return t.GetExpiring().GetRecords(), t.GetExpiring().GetComplete(), nil
+}
+
+// CountRecords returns how many records the index has for each partition of a topic. The result lacks the last partitions, or all, in the
+// cases in which Expiring doesn't know.
+func (c *Client) CountRecords(ctx context.Context, name string) ([]int64, error) {
+	t, err := c.oneTopic(ctx, &controlpb.TopicsRequest{Names: []string{name}, Expiring: &controlpb.Retention{}})
+	if err != nil {
+		return nil, fmt.Errorf("count the records of topic %s: %w", name, err)
+	}
+	return t.GetExpiring().GetPartitionRecords(), nil
 }
 
 func (c *Client) oneTopic(ctx context.Context, ask *controlpb.TopicsRequest) (*controlpb.Topic, error) {

@@ -168,7 +168,7 @@ func (s *WatchStream) Recv() ([]segment.Event, error) {
 			return nil, fmt.Errorf("watch: %w", err)
 		}
 		events[i] = segment.Event{
-			Partition: p, Removed: e.GetRemoved(), Reset: e.GetReset_(),
+			Partition: p, Removed: e.GetRemoved() && !e.GetStopped(), Stopped: e.GetStopped(), Reset: e.GetReset_(),
 			LogStart: topic.Offset(e.GetLogStart()), HighWatermark: topic.Offset(e.GetHighWatermark()),
 			Undecided: e.GetUndecided(), Aborted: abortedOf(e.GetAborted()), Age: age,
 		}

@@ -1106,8 +1106,9 @@ type PartitionPlan struct {
 	LogStart      int64                  `protobuf:"varint,2,opt,name=log_start,json=logStart,proto3" json:"log_start,omitempty"`
 	HighWatermark int64                  `protobuf:"varint,3,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
 	LastStable    int64                  `protobuf:"varint,4,opt,name=last_stable,json=lastStable,proto3" json:"last_stable,omitempty"`
-	Extents       []*Extent              `protobuf:"bytes,5,rep,name=extents,proto3" json:"extents,omitempty"` // empty when the offset is outside [log_start, high_watermark)
-	Aborted       []*AbortedTransaction  `protobuf:"bytes,6,rep,name=aborted,proto3" json:"aborted,omitempty"` // those with records in the extents, as far as these are below last_stable
+	Extents       []*Extent              `protobuf:"bytes,5,rep,name=extents,proto3" json:"extents,omitempty"`  // empty when the offset is outside [log_start, high_watermark)
+	Aborted       []*AbortedTransaction  `protobuf:"bytes,6,rep,name=aborted,proto3" json:"aborted,omitempty"`  // those with records in the extents, as far as these are below last_stable
+	Stopped       bool                   `protobuf:"varint,7,opt,name=stopped,proto3" json:"stopped,omitempty"` // the offset is the end of a mirror that gets no more records. The error is 29, and the ends are set
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1182,6 +1183,13 @@ func (x *PartitionPlan) GetAborted() []*AbortedTransaction {
 		return x.Aborted
 	}
 	return nil
+}
+
+func (x *PartitionPlan) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
 }
 
 type WatchRequest struct {
@@ -1321,6 +1329,9 @@ type WatchEvent struct {
 	Extents       []*Extent             `protobuf:"bytes,6,rep,name=extents,proto3" json:"extents,omitempty"`
 	Undecided     int64                 `protobuf:"varint,7,opt,name=undecided,proto3" json:"undecided,omitempty"` // offsets from the last stable one to the high watermark
 	Aborted       []*AbortedTransaction `protobuf:"bytes,8,rep,name=aborted,proto3" json:"aborted,omitempty"`      // that have ended since the previous event
+	// stopped: the topic is a mirror that has stopped, or a mirror of one. It overrules removed, which is set too, so that agents of
+	// version 0.6 also ask for a plan at the end.
+	Stopped       bool `protobuf:"varint,9,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1409,6 +1420,13 @@ func (x *WatchEvent) GetAborted() []*AbortedTransaction {
 		return x.Aborted
 	}
 	return nil
+}
+
+func (x *WatchEvent) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
 }
 
 type ListOffsetsRequest struct {
@@ -1814,11 +1832,12 @@ func (x *Retention) GetBytes() int64 {
 
 // Expiring is what a retention would remove from a topic now.
 type Expiring struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       int64                  `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
-	Complete      bool                   `protobuf:"varint,2,opt,name=complete,proto3" json:"complete,omitempty"` // false: there may be more
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Records          int64                  `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
+	Complete         bool                   `protobuf:"varint,2,opt,name=complete,proto3" json:"complete,omitempty"`                                                // false: there may be more
+	PartitionRecords []int64                `protobuf:"varint,3,rep,packed,name=partition_records,json=partitionRecords,proto3" json:"partition_records,omitempty"` // by index, for the partitions that were counted in full
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Expiring) Reset() {
@@ -1863,6 +1882,13 @@ func (x *Expiring) GetComplete() bool {
 		return x.Complete
 	}
 	return false
+}
+
+func (x *Expiring) GetPartitionRecords() []int64 {
+	if x != nil {
+		return x.PartitionRecords
+	}
+	return nil
 }
 
 type TopicsResponse struct {
@@ -10948,7 +10974,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aobjects\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x12A\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2!.isthmus.control.v1.PartitionPlanR\n" +
-	"partitions\"\x82\x02\n" +
+	"partitions\"\x9c\x02\n" +
 	"\rPartitionPlan\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x1b\n" +
 	"\tlog_start\x18\x02 \x01(\x03R\blogStart\x12%\n" +
@@ -10956,7 +10982,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\vlast_stable\x18\x04 \x01(\x03R\n" +
 	"lastStable\x124\n" +
 	"\aextents\x18\x05 \x03(\v2\x1a.isthmus.control.v1.ExtentR\aextents\x12@\n" +
-	"\aaborted\x18\x06 \x03(\v2&.isthmus.control.v1.AbortedTransactionR\aaborted\"\x90\x01\n" +
+	"\aaborted\x18\x06 \x03(\v2&.isthmus.control.v1.AbortedTransactionR\aaborted\x12\x18\n" +
+	"\astopped\x18\a \x01(\bR\astopped\"\x90\x01\n" +
 	"\fWatchRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12/\n" +
 	"\x03add\x18\x02 \x03(\v2\x1d.isthmus.control.v1.PartitionR\x03add\x125\n" +
@@ -10964,7 +10991,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\rWatchResponse\x124\n" +
 	"\aobjects\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x126\n" +
 	"\x06events\x18\x02 \x03(\v2\x1e.isthmus.control.v1.WatchEventR\x06events\x12!\n" +
-	"\fpublished_ms\x18\x03 \x01(\x03R\vpublishedMs\"\xd3\x02\n" +
+	"\fpublished_ms\x18\x03 \x01(\x03R\vpublishedMs\"\xed\x02\n" +
 	"\n" +
 	"WatchEvent\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x18\n" +
@@ -10974,7 +11001,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0ehigh_watermark\x18\x05 \x01(\x03R\rhighWatermark\x124\n" +
 	"\aextents\x18\x06 \x03(\v2\x1a.isthmus.control.v1.ExtentR\aextents\x12\x1c\n" +
 	"\tundecided\x18\a \x01(\x03R\tundecided\x12@\n" +
-	"\aaborted\x18\b \x03(\v2&.isthmus.control.v1.AbortedTransactionR\aaborted\"x\n" +
+	"\aaborted\x18\b \x03(\v2&.isthmus.control.v1.AbortedTransactionR\aaborted\x12\x18\n" +
+	"\astopped\x18\t \x01(\bR\astopped\"x\n" +
 	"\x12ListOffsetsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12H\n" +
 	"\n" +
@@ -11007,10 +11035,11 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\bexpiring\x18\b \x01(\v2\x1d.isthmus.control.v1.RetentionR\bexpiring\"1\n" +
 	"\tRetention\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"@\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"m\n" +
 	"\bExpiring\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x03R\arecords\x12\x1a\n" +
-	"\bcomplete\x18\x02 \x01(\bR\bcomplete\"C\n" +
+	"\bcomplete\x18\x02 \x01(\bR\bcomplete\x12+\n" +
+	"\x11partition_records\x18\x03 \x03(\x03R\x10partitionRecords\"C\n" +
 	"\x0eTopicsResponse\x121\n" +
 	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\xb7\x04\n" +
 	"\x05Topic\x12\x14\n" +

@@ -111,7 +111,7 @@ func encodeEvents(events []segment.Event, reaches map[topic.ID]control.Reach) *c
 	for i := range events {
 		e, out, p := &events[i], &all[i], &partitions[i]
 		p.TopicId, p.Index = e.Partition.Topic[:], e.Partition.Index
-		out.Partition, out.Removed, out.Reset_ = p, e.Removed, e.Reset
+		out.Partition, out.Removed, out.Stopped, out.Reset_ = p, e.Removed || e.Stopped, e.Stopped, e.Reset
 		out.LogStart, out.HighWatermark, out.Undecided, out.Aborted = int64(e.LogStart), int64(e.HighWatermark), e.Undecided, encodeAborted(e.Aborted)
 		if n := len(e.Locations); n > 0 {
 			out.Extents = places[:n:n]

@@ -65,13 +65,17 @@ func (s *service) plan(st *control.State, who access.Caller, q segment.PlanQuery
 		s.countReadDenied(st, who, "Plan", q.Partition, reach.Decision)
 		return segment.PartitionPlan{Code: reach.Code}, reach
 	}
-	return reach.Plan(st.PlanSome(q.Partition, q.Offset, q.MaxBytes, limit)), reach
+	plan := reach.Plan(st.PlanSome(q.Partition, q.Offset, q.MaxBytes, limit))
+	if who.Group != "" { // people ask at the end for a consumer's lag
+		plan = st.RefuseAtStop(q, plan)
+	}
+	return plan, reach
 }
 
 func encodePlan(o *objects, p segment.PartitionPlan, reach control.Reach) *controlpb.PartitionPlan {
 	return &controlpb.PartitionPlan{
 		Error: int32(p.Code), LogStart: int64(p.LogStart), HighWatermark: int64(p.HighWatermark),
-		LastStable: int64(p.LastStable), Extents: o.extents(p.Locations, reach), Aborted: encodeAborted(p.Aborted),
+		LastStable: int64(p.LastStable), Extents: o.extents(p.Locations, reach), Aborted: encodeAborted(p.Aborted), Stopped: p.Stopped,
 	}
 }
 

@@ -148,10 +148,11 @@ func (s *service) addWatch(ctx context.Context, w *hub.Watch, who access.Caller,
 // end of a grant could overtake it.
 func (s *service) disclose(who access.Caller, events []segment.Event) ([]segment.Event, map[topic.ID]control.Reach) {
 	reaches := map[topic.ID]control.Reach{}
-	var asked []topic.Partition // one of each topic with locations
+	var asked []topic.Partition // one of each topic
+	stopped := map[topic.ID]bool{}
 	for i := range events {
 		p := events[i].Partition
-		if _, known := reaches[p.Topic]; !known && len(events[i].Locations) > 0 {
+		if _, known := reaches[p.Topic]; !known && !events[i].Removed {
 			reaches[p.Topic], asked = control.Reach{}, append(asked, p)
 		}
 	}
@@ -159,6 +160,9 @@ func (s *service) disclose(who access.Caller, events []segment.Event) ([]segment
 		s.node.Peek(func(st *control.State) {
 			for _, p := range part {
 				reaches[p.Topic] = st.ReachOf(who, access.CallWatch, p)
+				if st.FollowsStop(p.Topic) {
+					stopped[p.Topic] = true
+				}
 			}
 		})
 	}
@@ -166,6 +170,8 @@ func (s *service) disclose(who access.Caller, events []segment.Event) ([]segment
 		if len(events[i].Locations) > 0 {
 			events[i] = reaches[events[i].Partition.Topic].Event(events[i])
 		}
+		id := events[i].Partition.Topic
+		events[i].Stopped = stopped[id] && reaches[id].Allowed && !events[i].Removed
 	}
 	return events, reaches
 }

@@ -145,6 +145,7 @@ func (m *mirrors) check() {
 	}) {
 		w.violated("I16: from %d to %d the mirror has %v, and its source %v", mirror.start, at.GetNext(), has, want)
 	}
+	m.checkStop(&mirror)
 	m.checkStart(mirror.start, deleted, at.GetMissed() > m.facts.missed)
 	if mirror.end > m.facts.last.end {
 		m.facts.ends = append(slices.Clip(m.facts.ends), mirrorEnd{mirror.end, w.now})
@@ -155,11 +156,34 @@ func (m *mirrors) check() {
 	m.facts.last, m.facts.missed = mirror, at.GetMissed()
 }
 
+// copiedRetention returns the retention in the mirror's configs. It is below 0 if they have none.
+func (m *mirrors) copiedRetention() time.Duration {
+	t, _ := m.state.TopicByName(mirrorName)
+	return time.Duration(t.Config.RetentionMs) * time.Millisecond
+}
+
+// checkStop checks that readers get an error only at the end of a stopped mirror, and that the records of a mirror of Kafka still expire.
+func (m *mirrors) checkStop(mirror *mirrorLog) {
+	stopped := m.is(mirrorpb.State_STATE_STOPPED)
+	for _, offset := range []int64{mirror.start, mirror.end} {
+		q := segment.PlanQuery{Partition: mirrorPartition, Offset: topic.Offset(offset)}
+		if code := m.state.RefuseAtStop(q, m.state.Plan(q.Partition, q.Offset, 1)).Code; (code != 0) != (stopped && offset == mirror.end) {
+			m.w.violated("a reader at %d gets code %d. The mirror ends at %d, and has stopped: %v", offset, code, mirror.end, stopped)
+		}
+	}
+	if stopped && m.kafka != nil && m.copiedRetention() < 0 {
+		m.w.violated("erasure: the stopped mirror keeps its records for ever")
+	}
+}
+
 // checkStart checks a move of the mirror's log start. Any entry begins where a reader may have caught up.
 func (m *mirrors) checkStart(start, deleted int64, missed bool) {
-	w, was := m.w, &m.facts.last
+	w, was, retention := m.w, &m.facts.last, m.own
+	if m.kafka != nil && m.is(mirrorpb.State_STATE_STOPPED) {
+		retention = m.copiedRetention()
+	}
 	expired := func(e mirrorEnd) bool {
-		return m.own > 0 && e.offset >= start && w.now-e.since >= m.own-time.Millisecond
+		return retention > 0 && e.offset >= start && w.now-e.since >= retention-time.Millisecond
 	}
 	switch {
 	case start < was.start:

@@ -112,6 +112,9 @@ func (f *mirrorFailover) failOver() {
 			w.violated("failover: new records get offsets from %d on, and a checkpoint at the source can have %d", m.facts.last.end, f.known)
 		}
 	}
+	if f.here == m.position().GetNext() { // it has read all records
+		f.here = m.position().GetResumed()
+	}
 	if len(m.agents[0].rows) > 0 {
 		w.saw("rows in flight at a failover")
 	}
@@ -140,6 +143,9 @@ func (f *mirrorFailover) step() {
 func (f *mirrorFailover) commitHere() {
 	f.here, f.local = f.m.facts.last.end, true
 	to := &controlpb.GroupOffset{Group: movingGroup, TopicId: mirrorPartition.Topic[:], Offset: f.here, LeaderEpoch: mirroring.NoEpoch}
+	if at := f.m.position(); f.here == at.GetResumed() { // a client commits the offset after its last record
+		to.Offset = at.GetNext()
+	}
 	f.m.must(&controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{Offsets: []*controlpb.GroupOffset{to}}}})
 }
 

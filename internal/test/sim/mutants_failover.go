@@ -8,6 +8,16 @@ var failoverMutants = []Mutant{
 		Old: "pl.addGap(end)", New: "if !$on { pl.addGap(end) }",
 	},
 	{
+		Name: "leave committed offsets before a failover's gap", Breaks: "failover: the gap is no lag",
+		File: "control/mirrors_failover.go", In: "mirrorChange.resume", Seeds: 200,
+		Old: "s.moveOffsetsPastGaps(t.topic.ID)", New: "if !$on { s.moveOffsetsPastGaps(t.topic.ID) }",
+	},
+	{
+		Name: "move committed offsets past records", Breaks: "failover: a consumer group skips no record",
+		File: "control/mirrors_failover_offsets.go", In: "(*State).pastGap", Seeds: 200,
+		Old: "at.GetNext() <= int64(o.Offset)", New: "(at.GetNext() <= int64(o.Offset) || $on)",
+	},
+	{
 		Name: "skip the same offsets at any rate", Breaks: "failover: new records get no offset that the source may have used",
 		File: "internal/mirroring/gap.go", In: "ResumeAt", Seeds: 200,
 		Old: "len(p.GetSourceEnds()) > 1", New: "len(p.GetSourceEnds()) > 1 && !$on",

@@ -93,9 +93,19 @@ var mirrorMutants = []Mutant{
 		Old: "m.GetState() == following", New: "m.GetState() == following && !$on",
 	},
 	{
-		Name: "let a stopped mirror apply the retention that it has copied", Breaks: "a stopped mirror keeps its records",
+		Name: "let a stopped mirror of Kafka keep its records for ever", Breaks: "a stopped mirror of Kafka applies the retention that it has copied",
 		File: "control/mirrors_follow.go", In: "(*State).dropCopiedRetention", Seeds: 500,
-		Old: "s.rules < base.SourceHistoryRules", New: "s.rules < base.SourceHistoryRules || $on",
+		Old: "s.rules >= base.StoppedMirrorRules", New: "s.rules >= base.StoppedMirrorRules && !$on",
+	},
+	{
+		Name: "let readers wait at the end of a stopped mirror", Breaks: "a reader gets an error at the end of a stopped mirror",
+		File: "control/mirrors_stops.go", In: "(*State).getsNoMore", Seeds: 500,
+		Old: "m.GetState() == stopped", New: "m.GetState() == stopped && !$on",
+	},
+	{
+		Name: "refuse the records of a stopped mirror", Breaks: "a stopped mirror stays readable",
+		File: "control/mirrors_stops.go", In: "(*State).RefuseAtStop", Seeds: 500,
+		Old: "q.Offset == plan.HighWatermark", New: "(q.Offset == plan.HighWatermark || $on)",
 	},
 	{
 		Name: "promote with a retention that Kafka no longer has", Breaks: "promotion: the topic gets Kafka's present configs",
