@@ -168,7 +168,8 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 func (s *State) leaveRefused(l *lease, x *controlpb.CompactedRange, slot uint32) {
 	id, _ := topicID(x.GetPartition().GetTopicId())
 	_, at, ok := s.leasedPartition(l, x.GetPartition())
-	s.leave(slot, id, !ok || x.GetBase() < s.index.partitions.At(at).logStart)
+	copiedAgain := s.mirrors.of(id).GetCopiedAgain() >= max(l.since, 1) // the task may have read records from before that
+	s.leave(slot, id, !ok || x.GetBase() < s.index.partitions.At(at).logStart || copiedAgain)
 }
 
 // leasedPartition looks up a partition that a task names. ok is false unless the partition is in the share of the task's lease.

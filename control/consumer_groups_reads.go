@@ -133,10 +133,10 @@ func (s *State) addLag(lag *lagSum, at topic.Partition, o CommittedOffset) {
 		return
 	}
 	next := max(int64(o.Offset), p.logStart)
-	if next >= p.end {
+	if next >= p.shownEnd() {
 		return
 	}
-	s.addRecords(lag, p, next, p.end-next)
+	s.addRecords(lag, p, next, p.shownEnd()-next)
 }
 
 // addRecords adds a partition's unconsumed records to a lag. next is the offset of the first unconsumed record.
@@ -147,6 +147,9 @@ func (s *State) addRecords(lag *lagSum, p *partition, next, records int64) {
 	lag.Records += records
 	if lag.records += records; lag.records > lag.most {
 		lag.most, lag.Topic = lag.records, s.topics.byID[p.topic].topic.Name
+	}
+	if next >= p.end { // a mirror has yet to copy the record again
+		return
 	}
 	if placed := p.entry(&s.index.blocks, p.find(&s.index.blocks, next)).committed; lag.Since == 0 || placed < lag.Since {
 		lag.Since = placed

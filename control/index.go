@@ -67,8 +67,10 @@ type partition struct {
 	logStart int64  // never decreases; may be inside the first entry, or past it until retention removes that entry
 	cut      int64  // a compaction has left the deleted records before this offset out of the object that holds this offset; see erasure.go
 	end      int64
-	bytes    int64 // total size of the records of all entries
-	entries  int
+	// formerEnd is where a mirror's partition has ended when it last began to copy again. See mirrors_recopy.go.
+	formerEnd int64
+	bytes     int64 // total size of the records of all entries
+	entries   int
 
 	head         int          // number of entries that were removed from the front of the first block
 	full         []entryBlock // blocks that get no more entries; snapshots share this slice, so never change an element

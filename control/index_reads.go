@@ -19,7 +19,7 @@ func (s *State) Ends(p topic.Partition) (logStart, highWatermark topic.Offset, o
 	case x == nil:
 		return 0, topic.Offset(s.groups.nextRecord), true
 	}
-	return topic.Offset(x.logStart), topic.Offset(x.end), true
+	return topic.Offset(x.logStart), topic.Offset(x.shownEnd()), true
 }
 
 // Changed returns an event with a partition's current log start offset and end offsets.
@@ -61,9 +61,13 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 		return segment.PartitionPlan{}
 	}
 	plan := segment.PartitionPlan{
-		LogStart: topic.Offset(x.logStart), HighWatermark: topic.Offset(x.end), LastStable: topic.Offset(x.stable()),
+		LogStart: topic.Offset(x.logStart), HighWatermark: topic.Offset(x.shownEnd()), LastStable: topic.Offset(x.shownStable()),
 	}
-	if int64(offset) < x.logStart || int64(offset) >= x.end {
+	if int64(offset) < x.logStart || int64(offset) >= x.shownEnd() {
+		return plan
+	}
+	if int64(offset) >= x.end || s.seeksStart(p) {
+		plan.Code = notCopiedYet
 		return plan
 	}
 	// Count the index entries first, to allocate the slice of locations once. Reading them twice is faster than growing the slice.
@@ -107,13 +111,17 @@ func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 	some := false
 	switch {
 	case q.Timestamp >= 0:
-		e, some = x.byTime(&s.index.blocks, q.Timestamp)
+		if e, some = x.byTime(&s.index.blocks, q.Timestamp); !some && x.copiesAgain() {
+			found.Code = notCopiedYet
+		}
+	case q.Timestamp == segment.TimestampMax && x.copiesAgain():
+		found.Code = notCopiedYet
 	case q.Timestamp == segment.TimestampMax:
 		e, some = x.latest(&s.index.blocks)
 	case q.Timestamp == segment.TimestampLatest && q.ReadCommitted:
-		found.Offset = topic.Offset(x.stable())
+		found.Offset = topic.Offset(x.shownStable())
 	case q.Timestamp == segment.TimestampLatest:
-		found.Offset = topic.Offset(x.end)
+		found.Offset = topic.Offset(x.shownEnd())
 	case q.Timestamp == segment.TimestampEarliest, q.Timestamp == segment.TimestampEarliestLocal:
 		found.Offset = topic.Offset(x.logStart)
 	case q.Timestamp == segment.TimestampLatestTiered: // there is no tiered storage
@@ -140,19 +148,31 @@ func (s *State) EndOfEpoch(at topic.Partition, epoch uint32) (found uint32, end 
 	case p == nil: // __consumer_offsets has no index entries: its records are generated for each reader
 		return epoch, topic.Offset(s.groups.nextRecord), true
 	}
-	found, end = epoch, topic.Offset(p.end)
-	if p.entries == 0 {
-		return found, end, true
-	}
-	block := sort.Search(p.blocks(), func(i int) bool { return p.entry(&s.index.blocks, p.start(i)).epoch > epoch })
-	for _, e := range p.from(&s.index.blocks, p.start(max(block-1, 0))) {
-		if e.epoch > epoch {
-			end = topic.Offset(e.base)
+	found, last, some := p.endOfEpoch(&s.index.blocks, epoch)
+	for _, x := range s.mirrors.position(at.Topic, at.Index).GetFormerEpochs() {
+		if x.GetEpoch() > epoch {
 			break
 		}
-		found = e.epoch
+		if last = max(last, x.GetEnd()); !some || found < x.GetEpoch() {
+			found, some = x.GetEpoch(), true
+		}
 	}
-	return found, max(end, topic.Offset(p.logStart)), true
+	return found, topic.Offset(max(last, p.logStart)), true
+}
+
+// endOfEpoch is EndOfEpoch by the index entries alone. some is false if no entry has the epoch or an earlier one.
+func (p *partition) endOfEpoch(r blockReader, epoch uint32) (found uint32, end int64, some bool) {
+	if found = epoch; p.entries == 0 {
+		return found, p.shownEnd(), false
+	}
+	block := sort.Search(p.blocks(), func(i int) bool { return p.entry(r, p.start(i)).epoch > epoch })
+	for _, e := range p.from(r, p.start(max(block-1, 0))) {
+		if e.epoch > epoch {
+			return found, e.base, some
+		}
+		found, some = e.epoch, true
+	}
+	return found, p.shownEnd(), some
 }
 
 // EachSegment calls f for every object that the index refers to, with its size, until f returns false.

@@ -161,6 +161,9 @@ func (sn *Snapshot) writePartition(e *base.Encoder, p *partition) {
 	if e.Version >= 13 {
 		e.Int(p.cut)
 	}
+	if e.Version >= 20 {
+		e.Int(p.formerEnd)
+	}
 	writePartitionTransactions(e, p.transactions)
 	writeQuarantine(e, p.quarantined)
 	e.Uint(uint64(p.entries))
@@ -220,6 +223,9 @@ func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 	}
 	if d.Version >= 13 {
 		p.cut = d.Int()
+	}
+	if d.Version >= 20 {
+		p.formerEnd = d.Int()
 	}
 	p.transactions = s.index.readPartitionTransactions(d)
 	quarantined := readQuarantine(d)

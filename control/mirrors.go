@@ -145,6 +145,15 @@ func (s *State) stopMirror(m *mirrorpb.Mirror, reason string) {
 		m.State, m.Reason, m.Ended = stopped, reason, s.clock.StateTime
 	}
 	s.putMirror(m)
+	s.endWaits(idOfMirror(m))
+}
+
+// endWaits lets the readers of a stopped mirror go on where they have waited for its agents.
+func (s *State) endWaits(id topic.ID) {
+	if t := s.topics.byID[id]; t != nil {
+		s.giveUpCopying(t)
+		s.giveUpSeeking(t)
+	}
 }
 
 // forgetMirror removes a mirror and its positions from the state. If the mirror's topic still exists, it stays as an ordinary topic.

@@ -45,13 +45,11 @@ func (s *State) changeMirrors(c *controlpb.MirrorsCommand, by *controlpb.Author,
 	}
 }
 
-// checkFirstFilter refuses to give an unfiltered, compacted mirror a filter that drops records or doesn't keep keys unchanged. Records that
-// were copied unfiltered could then stay forever, because no later record with their key would replace them. It allows the filter if the
-// same request deletes those records. The leader has checked this already, with a better message, but the source may have turned compaction
-// on since. A mirror that has had a filter needs no such check, because it stops when its source turns compaction on.
+// checkFirstFilter replays the logs from before mirrors copied again. It refuses to give an unfiltered, compacted mirror a filter that drops
+// records or changes keys, unless its records are deleted.
 func (s *State) checkFirstFilter(q *controlpb.AlterMirror) base.Status {
 	t, ok := s.topics.byName.Get(q.GetTopic())
-	if !ok || q.GetTrim() || !t.topic.Config.Cleanup.Keyed() || s.mirrors.of(t.topic.ID).GetSettings().GetFilter() != nil {
+	if !ok || s.rules >= base.RecopyRules || q.GetTrim() || !t.topic.Config.Cleanup.Keyed() || s.mirrors.of(t.topic.ID).GetSettings().GetFilter() != nil {
 		return base.Status{}
 	}
 	if f := q.GetSettings().GetFilter(); len(f.GetWhere()) > 0 || !registry.ShowsKey(f) {
@@ -132,6 +130,7 @@ type newMirror struct {
 	starts []*controlpb.LogStart
 	// skipped counts the offsets that the source has before starts.
 	skipped int64
+	seeks   bool // agents must find the offsets of its start
 }
 
 func (c mirrorChange) create(q *controlpb.CreateMirror, id []byte) (func(*Result), base.Status) {
@@ -186,30 +185,6 @@ func (s *State) findSource(q *controlpb.CreateMirror, n *newMirror) base.Status 
 		return base.Refuse(kafka.PolicyViolation, "topic %s is the last of %d mirrors in a row, which is the limit: mirror the first source", t.topic.Name, mirroring.MaxChain)
 	}
 	return s.roomAtSource(t)
-}
-
-// startLater lets a new mirror begin at the offsets that a person has chosen. It never reads what is before them (I16).
-func (s *State) startLater(q *controlpb.CreateMirror, n *newMirror) base.Status {
-	if len(q.GetStarts()) > 0 && s.rules < base.FilterRules {
-		return base.Refuse(kafka.UnsupportedVersion, "a mirror with a later start %s", base.NeedsUpgrade)
-	}
-	if len(q.GetStarts()) > len(n.starts) {
-		return base.Refuse(kafka.InvalidRequest, "the source has %d partitions, and the request has starts for %d", len(n.starts), len(q.GetStarts()))
-	}
-	for i, start := range q.GetStarts() {
-		var end int64
-		if n.source != nil {
-			end = s.index.partitions.At(n.source.slots[i]).end
-		} else {
-			end = min(seenTopic(q.GetSeen(), q.GetSource()).GetPartitions()[i].GetEnd(), maxMirrorOffset)
-		}
-		if start < 0 || start > end {
-			return base.Refuse(kafka.OffsetOutOfRange, "partition %d of the source ends at offset %d, so its mirror can't start at %d", i, end, start)
-		}
-		n.skipped = min(n.skipped+max(start-n.starts[i].GetOffset(), 0), maxMirrorOffset-1)
-		n.starts[i].Offset = max(start, n.starts[i].GetOffset())
-	}
-	return base.Status{}
 }
 
 func (s *State) roomAtSource(t *topicEntry) base.Status {
@@ -335,6 +310,9 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	s, m := c.s, n.mirror
 	s.useLevel(mirrorLevel)
+	if s.rules >= base.RecopyRules && m.GetSettings().GetFilter() != nil {
+		m.AgentLevel = filterLevel
+	}
 	s.putMirror(m)
 	for i, x := range n.starts {
 		p := s.index.partitions.Mut(t.slots[i])
@@ -348,6 +326,10 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	settings := describeSettings(m.GetSettings())
 	if n.skipped > 0 {
 		settings += fmt.Sprintf(", starting after the first %d offsets", n.skipped)
+	}
+	if n.seeks {
+		settings += ", starting at " + base.FormatTime(m.GetStart())
+		s.seekStart(proto.CloneOf(m), t, &Result{}) // nobody watches a new topic
 	}
 	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, settings)
 }
@@ -378,7 +360,10 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 	switch why := c.mayDirect(t.topic.Share, m.GetSource(), next.GetGroup()); {
 	case why.Code != 0:
 		return nil, why
-	case m.GetState() != following:
+	case m.GetState() == stopped && s.rules >= base.RecopyRules && !q.GetTrim():
+		return nil, base.Refuse(kafka.PolicyViolation, "mirror %s no longer follows its source, so its records can't be copied again: "+
+			"isthmus mirror alter %[1]s --trim deletes them", t.topic.Name)
+	case m.GetState() == promoted, m.GetState() == stopped && s.rules < base.RecopyRules:
 		return nil, base.Refuse(kafka.PolicyViolation, "mirror %s no longer follows its source: isthmus mirror describe %[1]s", t.topic.Name)
 	case q.GetWas() != nil && !proto.Equal(q.GetWas(), was) && !proto.Equal(next, was):
 		return nil, base.Refuse(kafka.PolicyViolation, "somebody has changed mirror %s in the meantime: try again", t.topic.Name)
@@ -390,6 +375,8 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 	if why.Code == 0 {
 		why = s.checkFamily(draft{&t.topic, &mirrorpb.Mirror{Source: m.GetSource(), Settings: next}})
 	}
+	old, refusal := s.planOldRecords(m, t, q)
+	start, early := s.checkStart(m, q)
 	return func(r *Result) {
 		if moves { // the topic moves to the budget of the mirror's new group, whose agents could otherwise add partitions at the old group's cost
 			t = s.handOver(t, next.GetGroup())
@@ -400,8 +387,17 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if s.rules >= base.PartnerRules && (refilters || q.GetTrim()) {
 			s.noteOlder(m, t, q)
 		}
-		if m.Settings = next; refilters {
+		if m.Settings = next; refilters && !old.copied {
 			m.Version++
+		}
+		if refilters && s.rules >= base.RecopyRules {
+			m.AgentLevel = filterLevel
+		}
+		if q.GetWidens() {
+			s.noteWider(t)
+		}
+		if old.copied {
+			s.recordMirror(c.by, m, "alter mirror %s: copy its source again", t.topic.Name)
 		}
 		if s.putMirror(m); !proto.Equal(was, next) {
 			s.recordMirror(c.by, m, "alter mirror %s: %s", t.topic.Name, describeSettings(next))
@@ -412,15 +408,24 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if q.GetTrim() {
 			c.empty(m, t, r)
 		}
-		if refilters || (q.GetTrim() && everFiltered(m)) {
+		if (refilters && !old.copied) || (q.GetTrim() && everFiltered(m)) {
 			s.filterChanged(m, t, q.GetTrim())
+		}
+		if old.copied {
+			c.copyAgain(m, t, old.hidden, r)
+		}
+		if start != 0 {
+			c.moveStart(t, start, q.GetStart() == mirroring.StartNow, r)
+		}
+		if m = s.mirrors.of(t.topic.ID); m.GetState() != following {
+			return
 		}
 		// Recompute the mirror's configs from its source's configs and its own retention. The state doesn't have the configs of a source at
 		// Kafka, so the mirror's current configs stand in for them. A longer retention then takes effect only when an agent next reports
 		// Kafka's configs.
 		source := cmp.Or(s.sourceOf(m), t)
 		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
-	}, why
+	}, cmp.Or(why, refusal, early)
 }
 
 // noteOlder remembers which of a mirror's records may show more than its next filter. m is a copy that the caller stores.
@@ -439,13 +444,24 @@ func knowsOlder(m *mirrorpb.Mirror) bool { return m.GetKnowsOlder() || m.GetVers
 
 // empty deletes all records of a mirror, even if the mirror is compacted.
 func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
-	ends, sourceStarts := c.s.logStarts(t), make([]int64, len(t.slots))
+	ends := c.s.logStarts(t)
+	for i, slot := range t.slots {
+		ends[i].Offset = c.s.index.partitions.At(slot).shownEnd()
+	}
+	c.s.keepDeleted(t.topic.ID, c.s.offsetsOf(t, (*mirrorpb.Position).GetNext)) // what was withheld after the last record stays so
+	c.trim(m, t, ends, r)
+}
+
+// trim deletes a mirror's records before an offset in each partition.
+func (c mirrorChange) trim(m *mirrorpb.Mirror, t *topicEntry, ends []*controlpb.LogStart, r *Result) {
+	sourceStarts := make([]int64, len(t.slots))
 	var removed int64
 	for i, slot := range t.slots {
 		p := c.s.index.partitions.At(slot)
-		removed += p.end - p.logStart
-		ends[i].Offset, sourceStarts[i] = p.end, c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
+		removed += max(min(ends[i].GetOffset(), p.shownEnd())-p.logStart, 0)
+		sourceStarts[i] = c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
 	}
+	c.s.keepDeleted(t.topic.ID, ends)
 	c.s.followStarts(m, t, ends, byTrim, r)
 	// followStarts, which deleted the mirror's records, also raised the stored log starts of the source. Undo that: the source is unchanged.
 	for i, start := range sourceStarts {

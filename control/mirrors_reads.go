@@ -81,6 +81,12 @@ func (s *State) MirrorStatus(r access.Rights, name string, now int64) *mirrorpb.
 		group := m.GetSettings().GetGroup()
 		x.Fault = cmp.Or(s.lackingGrant(group, &t.topic, source), s.tooOldToCopy(group, t, source))
 	}
+	if x.CopiesAgain = s.copiesAgain(t); sight == seesAsOwner {
+		x.Recopy = s.recopyOf(m, t)
+	}
+	if source != nil && m.GetState() == following && s.copiesAgain(source) {
+		x.Delay = "its source is being copied again"
+	}
 	if s.paused(m, t) {
 		x.Paused, x.Fault = true, ""
 	}
@@ -91,10 +97,10 @@ func (s *State) MirrorStatus(r access.Rights, name string, now int64) *mirrorpb.
 	}
 	for i, slot := range t.slots {
 		p, at := s.index.partitions.At(slot), s.mirrors.position(t.topic.ID, int32(i))
-		status := &mirrorpb.PartitionStatus{Position: at, Start: p.logStart, End: p.end}
+		status := &mirrorpb.PartitionStatus{Position: at, Start: p.logStart, End: p.shownEnd()}
 		if source != nil {
 			from := s.index.partitions.At(source.slots[i])
-			status.SourceEnd, status.SourceStable = new(from.end), new(from.stable())
+			status.SourceEnd, status.SourceStable = new(from.shownEnd()), new(from.shownStable())
 			if next := max(at.GetNext(), from.logStart); next < from.end {
 				status.LagMs = max(now-from.entry(&s.index.blocks, from.find(&s.index.blocks, next)).committed, 0)
 			}

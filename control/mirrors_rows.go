@@ -55,6 +55,7 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 	}
 	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
 	case sp.GetFrom() != at.GetNext():
+	case at.GetSeeksStart():
 	// Kafka's leader epochs differ where the mirror left off: one agent read the source before a truncation, and another after it.
 	case sp.GetFromEpoch() != at.GetEpoch():
 	// Kafka now has a different batch where the mirror left off, so Kafka was restored between two reads.
@@ -75,7 +76,7 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 func (s *State) copies(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
 	who, source := s.callerOf(x), s.sourceOf(m)
 	who.Roles = base.Those(who.Roles, func(role string) bool { return role == controlpb.RoleMirror })
-	return m != nil && s.lackingGrant(who.Group, &t.topic, source) == "" && !s.paused(m, t) &&
+	return m != nil && x.level >= m.GetAgentLevel() && s.lackingGrant(who.Group, &t.topic, source) == "" && !s.paused(m, t) &&
 		s.Allow(who, access.Call{Kind: access.CallCommit, Share: t.topic.Share, Topic: t.topic.Name}).Allowed &&
 		(source == nil || s.Allow(who, access.Call{Kind: access.CallPlan, Share: source.topic.Share, Topic: source.topic.Name}).Allowed)
 }
@@ -152,7 +153,7 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 		return code
 	}
 	last := sp.GetBase() + int64(sp.GetOffsets())
-	end := endAfter(m, sp, last)
+	end := pl.log.endAfter(m, sp, last)
 	before, after := sp.GetBase()-pl.log.end, end-last
 	if code = pl.roomForGaps(1, before, after); code != 0 {
 		code = pl.withReserve().roomForGaps(1, before, after)
@@ -200,7 +201,7 @@ func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index in
 	pl := placement{state: s, group: x.group, placed: true, started: true, topic: t, partitionSlot: t.slots[index], log: s.index.partitions.Mut(t.slots[index])}
 	pl.useBudgets()
 	pl.wasEmpty = pl.log.entries == 0
-	end := endAfter(m, sp, pl.log.end)
+	end := pl.log.endAfter(m, sp, pl.log.end)
 	if s.checkSpan(m, index, sp) != 0 || pl.roomForGaps(0, end-pl.log.end, 0) != 0 {
 		return
 	}
@@ -211,12 +212,16 @@ func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index in
 }
 
 // endAfter returns the end offset of a mirror's partition after a span is placed. A filtered mirror ends at its last record, because some
-// clients never reach the end of a partition whose last offsets have no records.
-func endAfter(m *mirrorpb.Mirror, sp *mirrorpb.Span, afterRecords int64) int64 {
-	if m.GetSettings().GetFilter() != nil {
-		return afterRecords
+// clients never reach the end of a partition whose last offsets have no records. Only after copying again may it need a gap, to reach its
+// former end.
+func (p *partition) endAfter(m *mirrorpb.Mirror, sp *mirrorpb.Span, afterRecords int64) int64 {
+	switch {
+	case m.GetSettings().GetFilter() == nil:
+		return sp.GetNext()
+	case sp.GetNext() >= p.formerEnd:
+		return max(afterRecords, p.formerEnd)
 	}
-	return sp.GetNext()
+	return afterRecords
 }
 
 // gapOffsets limits the offsets in one index entry of a gap. Readers get the entry as a batch, whose last offset delta has 31 bits.

@@ -153,6 +153,10 @@ func (s *State) raiseRules(rules uint32) {
 	if before < base.GuardRules && s.rules >= base.GuardRules {
 		s.markPartnersMirrors()
 	}
+	if before < base.RecopyRules && s.rules >= base.RecopyRules {
+		s.assumeWidened()
+		s.assumeStarts()
+	}
 	if before < base.SchemaRules {
 		s.reviewBudget(schemaBudget)
 	}

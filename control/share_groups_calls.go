@@ -149,11 +149,12 @@ func (g *shareGroup) hasAnswered(c *queuepb.Call, by queue.Holder) bool {
 
 // serve applies a member's acknowledgements to one partition of a share group, and acquires records there for the member.
 func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition, a *queuepb.PartitionAnswer) {
-	end := p.end
+	end := p.shownEnd()
 	if x.config.ReadCommitted {
-		end = p.stable()
+		end = p.shownStable()
 	}
-	if q.Start == noStart && asked.GetAcquire() {
+	acquires := asked.GetAcquire() && !p.copiesAgain() // locks would expire, and count as failed deliveries
+	if q.Start == noStart && acquires {
 		x.chooseStart(q, p, asked)
 	}
 	if q.Start == noStart {
@@ -179,12 +180,12 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 		q.Close(x.by.Session, x.rules)
 	}
 	x.room += inFlight - q.InFlight()
-	if rest := asked.GetRestOfBatch(); rest != nil && rest.GetFirst() >= 0 && x.room > 0 {
+	if rest := asked.GetRestOfBatch(); rest != nil && rest.GetFirst() >= 0 && x.room > 0 && !p.copiesAgain() {
 		before := q.End()
 		q.AcquireRest(x.now, x.by, queue.Range{First: rest.GetFirst(), Last: min(rest.GetLast(), end-1, rest.GetFirst()+x.room-1)}, x.rules)
 		x.room -= q.End() - before
 	}
-	if asked.GetAcquire() {
+	if acquires {
 		x.acquire(q, p, end)
 	}
 	x.describe(q, p, end, a)
@@ -281,6 +282,9 @@ func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.
 		x.bytes, x.some = x.bytes-a.GetBytes(), true
 	}
 	next, ok := q.Next(x.rules)
+	if p.copiesAgain() {
+		next = end
+	}
 	a.Next, a.Drained = min(next, end), next >= end
 	a.Full = next < end && (!ok || (next == q.End() && x.freshRoom(q) <= 0))
 }
@@ -305,8 +309,11 @@ func (s *State) within(p *partition, first, end, bytes int64) (before, boundary 
 	return end, boundary
 }
 
-// bytesIn estimates the size of the records from offset first up to, but excluding, end. The partition must contain these offsets.
+// bytesIn estimates the size of the records from offset first up to, but excluding, end.
 func (s *State) bytesIn(p *partition, first, end int64) (bytes int64) {
+	if first >= p.end { // a mirror has yet to copy them again
+		return 0
+	}
 	for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, first)) {
 		if e.base >= end {
 			break

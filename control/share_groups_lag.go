@@ -57,7 +57,7 @@ func (l *GroupLags) nextShareGroups(s *State, f func(GroupLag)) (done bool) {
 
 func (s *State) addQueueLag(lag *lagSum, at topic.Partition, q *shareQueue) {
 	if p, _ := s.partition(at); p != nil && q.Start != noStart {
-		if records := q.Lag(p.logStart, p.end); records > 0 {
+		if records := q.Lag(p.logStart, p.shownEnd()); records > 0 {
 			s.addRecords(lag, p, max(q.Start, p.logStart), records)
 		}
 	}

@@ -72,7 +72,7 @@ func (s *State) Queue(name string, at topic.Partition) (_ QueueProgress, ok bool
 	if !ok || q.Start == noStart {
 		return none, ok
 	}
-	return QueueProgress{Start: topic.Offset(max(q.Start, p.logStart)), Lag: q.Lag(p.logStart, p.end)}, true
+	return QueueProgress{Start: topic.Offset(max(q.Start, p.logStart)), Lag: q.Lag(p.logStart, p.shownEnd())}, true
 }
 
 // Queues yields the progress of a share group in the partitions that exist, sorted by topic id and index.

@@ -149,7 +149,7 @@ func (s *State) readQueue(d *base.Decoder, at topic.Partition) (q shareQueue) {
 	}
 	if err := q.Validate(); err != nil {
 		d.Fail("the queue of %s: %v", at, err)
-	} else if p, _ := s.partition(at); p != nil && q.Spans != nil && q.End() > p.end {
+	} else if p, _ := s.partition(at); p != nil && q.Spans != nil && q.End() > p.shownEnd() {
 		d.Fail("the queue of %s ends at %d, after its log", at, q.End())
 	}
 	return q

@@ -162,16 +162,24 @@ func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) 
 		return base.Refuse(kafka.TopicAlreadyExists, "topic %s has a table already: isthmus table alter changes it", name)
 	case strings.HasPrefix(name, "."):
 		return base.Refuse(kafka.InvalidTopicException, "topic %s can't have a table, because engines take a name that begins with a dot for a hidden folder", name)
-	case s.tables.byShare[share] >= MaxTablesOfShare:
-		return base.Refuse(kafka.PolicyViolation, "share %s has %d tables, the most that a share can have, including those that were deleted within the last day", share, MaxTablesOfShare)
-	case s.tables.byNumber.Len() >= MaxTables:
-		return base.Refuse(kafka.PolicyViolation, "there are %d tables, the most that a cluster can have, including those that were deleted within the last day", MaxTables)
+	case s.roomForTable(share).Code != 0:
+		return s.roomForTable(share)
 	}
 	sh, _ := s.access.Share(share)
 	if _, err := table.Location(sh.PB.GetBucket(), ""); err != nil {
 		return base.Refuse(kafka.InvalidConfig, "%v", err)
 	}
 	return s.checkNewSettings(settings)
+}
+
+func (s *State) roomForTable(share string) base.Status {
+	switch {
+	case s.tables.byShare[share] >= MaxTablesOfShare:
+		return base.Refuse(kafka.PolicyViolation, "share %s has %d tables, the most that a share can have, including those that were deleted within the last day", share, MaxTablesOfShare)
+	case s.tables.byNumber.Len() >= MaxTables:
+		return base.Refuse(kafka.PolicyViolation, "there are %d tables, the most that a cluster can have, including those that were deleted within the last day", MaxTables)
+	}
+	return base.Status{}
 }
 
 // checkNewSettings checks a table's settings. It checks the layout of the columns (standard, nested or classic) only once all control nodes
@@ -249,14 +257,21 @@ func (s *State) dropTable(id topic.ID) {
 // tableRestored rebuilds the table of a topic that was restored under another name. This is needed because the keys of the table's files
 // contain the topic's name, and IAM policies grant access by that name.
 func (s *State) tableRestored(entry *topicEntry) {
+	if s.tables.of(entry.topic.ID).GetTopic() != entry.topic.Name {
+		s.rebuildTable(entry, "the restored topic")
+	}
+}
+
+// rebuildTable replaces a topic's table, if it has one, by a new one with the same settings. what names the topic for the audit.
+func (s *State) rebuildTable(entry *topicEntry, what string) {
 	t := s.tables.of(entry.topic.ID)
-	if t == nil || t.GetTopic() == entry.topic.Name {
+	if t == nil {
 		return
 	}
 	s.dropTable(entry.topic.ID)
 	uuid := sha256.Sum256(t.GetUuid())
 	if why := s.checkNewTable(entry.topic, t.GetSettings()); why.Code != 0 {
-		s.access.Record(&controlpb.AuditEvent{Kind: access.AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: "the restored topic has no table: " + why.Reason})
+		s.access.Record(&controlpb.AuditEvent{Kind: access.AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: what + " has no table: " + why.Reason})
 		return
 	}
 	s.addTable(entry, t.GetSettings(), uuid[:16])

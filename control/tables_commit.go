@@ -108,7 +108,7 @@ func (s *State) validResult(entry *topicEntry, x *controlpb.TableResult) bool {
 		return false
 	}
 	for i, p := range x.GetPartitions() {
-		if p.GetFirst() < 0 || p.GetNext() < max(p.GetFirst(), x.GetFromNext()[i]) || p.GetNext() > s.index.partitions.At(entry.slots[i]).end {
+		if p.GetFirst() < 0 || p.GetNext() < max(p.GetFirst(), x.GetFromNext()[i]) || p.GetNext() > s.index.partitions.At(entry.slots[i]).shownEnd() {
 			return false
 		}
 	}

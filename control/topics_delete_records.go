@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -37,7 +38,9 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 		if offset > p.logStart {
 			records, raised = records+offset-p.logStart, append(raised, done[len(done)-1])
 			p = s.index.partitions.Mut(slot)
-			p.logStart = offset
+			if p.logStart = offset; offset > p.end { // a mirror need not copy these records again
+				s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) { s.jumpTo(p, at, offset) })
+			}
 			s.index.scheduleRetention(slot, t)
 			r.Events = append(r.Events, p.event())
 		}
@@ -49,6 +52,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 		return
 	}
 	s.mirrorTrimmed(t.topic.ID, done)
+	s.keepDeleted(t.topic.ID, done)
 	s.startsRaised(t.topic.ID, done, byTrim, r)
 	// The topic's Iceberg table may keep rows longer than the topic. If it loses such rows, audit the deletion even if no log start has
 	// risen.
@@ -76,10 +80,10 @@ func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slo
 	slot, offset = t.slots[x.GetIndex()], x.GetOffset()
 	p := s.index.partitions.At(slot)
 	if offset == segment.TimestampLatest {
-		offset = p.end
+		offset = p.shownEnd()
 	}
-	if offset < 0 || offset > p.end {
-		return 0, 0, base.Refuse(kafka.OffsetOutOfRange, "offset %d is not between 0 and the high watermark %d", x.GetOffset(), p.end)
+	if offset < 0 || offset > p.shownEnd() {
+		return 0, 0, base.Refuse(kafka.OffsetOutOfRange, "offset %d is not between 0 and the high watermark %d", x.GetOffset(), p.shownEnd())
 	}
 	return slot, offset, base.Status{}
 }

@@ -51,7 +51,7 @@ func (p *partition) opensIn(e *extent) bool {
 func (p *partition) event() segment.Event {
 	return segment.Event{
 		Partition: topic.Partition{Topic: p.topic, Index: p.index}, LogStart: topic.Offset(p.logStart),
-		HighWatermark: topic.Offset(p.end), Undecided: p.end - p.stable(),
+		HighWatermark: topic.Offset(p.shownEnd()), Undecided: p.end - p.stable(),
 	}
 }
 

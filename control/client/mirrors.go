@@ -26,10 +26,18 @@ func (c *Client) ChangeMirror(ctx context.Context, r *controlpb.ChangeMirrorRequ
 // safeForOlder wraps a change that an older leader would misread, so that such a leader refuses it.
 func safeForOlder(r *controlpb.ChangeMirrorRequest) *controlpb.ChangeMirrorRequest {
 	create, alter := r.GetCreate(), r.GetAlter()
-	if len(create.GetStarts()) == 0 && cmp.Or(create.GetSettings(), alter.GetSettings()).GetFilter().GetEnvelope() == "" {
+	var newer *controlpb.NewerMirrorChange
+	switch {
+	case create.GetStart() != 0:
+		newer = &controlpb.NewerMirrorChange{CreateWithStart: create}
+	case alter.GetHistory() || alter.GetStart() != 0:
+		newer = &controlpb.NewerMirrorChange{AlterRecords: alter}
+	case len(create.GetStarts()) > 0 || cmp.Or(create.GetSettings(), alter.GetSettings()).GetFilter().GetEnvelope() != "":
+		newer = &controlpb.NewerMirrorChange{Create: create, Alter: alter}
+	default:
 		return r
 	}
-	return &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Newer{Newer: &controlpb.NewerMirrorChange{Create: create, Alter: alter}}}
+	return &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Newer{Newer: newer}}
 }
 
 // ListMirrors describes all mirrors that the caller sees, or the mirror with a name if the caller sees it.

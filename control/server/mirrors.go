@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -34,10 +35,13 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	if err != nil {
 		return nil, err
 	}
-	if q := r.GetNewer(); q.GetCreate() != nil {
-		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q.GetCreate()}
-	} else if q.GetAlter() != nil {
-		r.Change = &controlpb.ChangeMirrorRequest_Alter{Alter: q.GetAlter()}
+	if q := cmp.Or(r.GetNewer().GetCreate(), r.GetNewer().GetCreateWithStart()); q != nil {
+		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q}
+	} else if q := cmp.Or(r.GetNewer().GetAlter(), r.GetNewer().GetAlterRecords()); q != nil {
+		r.Change = &controlpb.ChangeMirrorRequest_Alter{Alter: q}
+	}
+	if q := r.GetAlter(); q != nil { // until admitAlteration knows better
+		q.HidesNothing, q.Widens = true, false
 	}
 	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}
 	rand.Read(c.GetNewId()) // never fails
@@ -53,13 +57,15 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 		if code, reason = st.CheckMirrorChange(c); code != 0 {
 			return
 		}
-		if alter := r.GetAlter(); alter != nil {
-			alter.HidesNothing = hidesNothing(st, alter)
+		if code, reason = s.checkStartTime(r); code != 0 {
+			return
 		}
 		if err := admitFilter(st, r); err != nil {
 			code, reason = kafka.InvalidConfig, strings.ToValidUTF8(err.Error(), "")
 		} else if r.GetCreate() != nil {
 			code, reason = ownersRoom(st, who, r.GetCreate())
+		} else if r.GetAlter() != nil {
+			code, reason = s.admitAlteration(st, c)
 		} else if r.GetFailOver() != nil {
 			code, reason = s.admitFailover(st, r.GetFailOver())
 		}

@@ -36,27 +36,8 @@ func admitFilter(st *control.State, r *controlpb.ChangeMirrorRequest) error {
 	if proto.Equal(was, next) {
 		return nil
 	}
-	rules, err := parseFilter(next, compacted)
-	if err != nil || !compacted || q.GetTrim() {
-		return err
-	}
-	if why := leavesRows(was, next, rules); why != "" {
-		return fmt.Errorf("the source is compacted, and %s, so earlier records would stay for good. Use isthmus mirror alter with --trim, "+
-			"which deletes them: a key then returns with its next record. To get all keys, create another mirror", why)
-	}
-	return nil
-}
-
-// hidesNothing reports whether a change of a mirror is known to leave no records that show more than its new filter does.
-func hidesNothing(st *control.State, q *controlpb.AlterMirror) bool {
-	t, _ := st.TopicByName(q.GetTopic())
-	was, next := st.MirrorOf(t.ID).GetSettings().GetFilter(), q.GetSettings().GetFilter()
-	if next == nil {
-		return true
-	}
-	earlier, wasErr := filter.Parse(was)
-	rules, err := filter.Parse(next)
-	return err == nil && wasErr == nil && !earlier.ShowsMore(rules)
+	_, err := parseFilter(next, compacted)
+	return err
 }
 
 func sourceIsCompacted(st *control.State, q *controlpb.CreateMirror) bool {
@@ -101,25 +82,6 @@ func validFingerprint(text string) bool {
 	}
 	raw, err := hex.DecodeString(text)
 	return err == nil && hex.EncodeToString(raw) == text
-}
-
-// leavesRows says why no later record would replace some that a compacted mirror has from an earlier filter, or returns "".
-func leavesRows(was, next *mirrorpb.Filter, rules *filter.Rules) string {
-	before, err := filter.Parse(was)
-	switch {
-	case err != nil:
-		return "this version can't read the old filter"
-	case !rules.SameKeys(before):
-		return "the new filter gives the mirror other keys"
-	case !rules.Shows(keyPart) && was.GetSecretFingerprint() != next.GetSecretFingerprint():
-		return "another secret gives the mirror other keys"
-	case len(next.GetWhere()) == 0:
-		return ""
-	}
-	if !before.Implies(rules) {
-		return "the new conditions exclude records that the old ones let pass"
-	}
-	return ""
 }
 
 // mayUseGroup reports whether a group has agreed to work in a share that the person owns. Any owner can give any group a grant.

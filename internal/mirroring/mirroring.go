@@ -44,6 +44,9 @@ const (
 	Watch = 7 * 24 * time.Hour
 )
 
+// StartNow stands for the present time, as the start of a mirror.
+const StartNow = -1
+
 // NoEpoch is an unknown leader epoch.
 const NoEpoch = -1
 

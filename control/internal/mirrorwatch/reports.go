@@ -123,7 +123,7 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	defer w.mu.Unlock()
 	m := cmp.Or(w.mirrors[topic.ID(x.GetMirror().GetTopicId())], &mirror{})
 	standsStill := x.GetPaused() || x.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED
-	if now-m.fault.at <= reportLife && !standsStill {
+	if now-m.fault.at <= reportLife && !standsStill && x.GetDelay() == "" { // the state knows why the agent can't read
 		x.Fault = cmp.Or(x.GetFault(), m.fault.text)
 	}
 	lag, unseen, known, unreported := int64(0), int64(0), true, false
@@ -137,7 +137,7 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 		at := p.GetPosition()
 		next := at.GetNext()
 		if x.GetMirror().GetSettings().GetFilter() != nil && x.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
-			next = m.withheld(i, p, now)
+			next = m.withheld(i, p, x.GetMirror().GetCopiedAgain(), now)
 		}
 		if age > mirroring.SeenLife.Milliseconds() || x.GetFault() != "" { // a record may have arrived right after the last look
 			p.LagMs = max(p.GetLagMs(), age)
@@ -218,10 +218,13 @@ func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (re
 }
 
 // withheld returns how far the filter of a partition has come. While nothing passes, its agent moves the position only now and then, and
-// reports that no record waits.
-func (m *mirror) withheld(index int, p *mirrorpb.PartitionStatus, now int64) (next int64) {
+// reports that no record waits. A report from before the mirror began to copy again says nothing, nor does any while readers wait.
+func (m *mirror) withheld(index int, p *mirrorpb.PartitionStatus, copiedAgain, now int64) (next int64) {
 	next = p.GetPosition().GetNext()
-	if index >= len(m.partitions) || m.partitions[index].lag > 0 || now-m.partitions[index].at > reportLife {
+	if index >= len(m.partitions) || m.partitions[index].seen < copiedAgain || next < p.GetEnd() {
+		return next
+	}
+	if m.partitions[index].lag > 0 || now-m.partitions[index].at > reportLife {
 		return next
 	}
 	if next = max(next, min(m.partitions[index].end, p.GetSourceEnd())); next >= p.GetSourceEnd() {

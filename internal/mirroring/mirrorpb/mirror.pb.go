@@ -3166,7 +3166,7 @@ type Recopy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Widened       bool                   `protobuf:"varint,1,opt,name=widened,proto3" json:"widened,omitempty"`                                  // its filter would show more of some old records than they show now
 	NothingPassed bool                   `protobuf:"varint,2,opt,name=nothing_passed,json=nothingPassed,proto3" json:"nothing_passed,omitempty"` // its filter has withheld all records so far
-	Tables        []string               `protobuf:"bytes,3,rep,name=tables,proto3" json:"tables,omitempty"`                                     // of the mirror and its mirrors: those with rows that their source has lost
+	Losses        []string               `protobuf:"bytes,3,rep,name=losses,proto3" json:"losses,omitempty"`                                     // the tables and mirrors that would lose records for good if it hid something, such as "table orders"
 	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`                                      // to read
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3216,9 +3216,9 @@ func (x *Recopy) GetNothingPassed() bool {
 	return false
 }
 
-func (x *Recopy) GetTables() []string {
+func (x *Recopy) GetLosses() []string {
 	if x != nil {
-		return x.Tables
+		return x.Losses
 	}
 	return nil
 }
@@ -3770,7 +3770,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06Recopy\x12\x18\n" +
 	"\awidened\x18\x01 \x01(\bR\awidened\x12%\n" +
 	"\x0enothing_passed\x18\x02 \x01(\bR\rnothingPassed\x12\x16\n" +
-	"\x06tables\x18\x03 \x03(\tR\x06tables\x12\x14\n" +
+	"\x06losses\x18\x03 \x03(\tR\x06losses\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xd7\x03\n" +
 	"\fSourceStatus\x129\n" +
 	"\x06source\x18\x01 \x01(\v2!.isthmus.mirror.v1.FollowedSourceR\x06source\x12\x18\n" +

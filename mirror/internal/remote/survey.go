@@ -21,15 +21,33 @@ func (c *Cluster) Survey(ctx context.Context, names []string) (*View, error) {
 	return c.survey(ctx, names, append(mirroring.Configs(), timestampDifference, topic.ShareConfig))
 }
 
+// SurveySince returns a topic whose partitions end before their first record of a time or later.
+func (c *Cluster) SurveySince(ctx context.Context, name string, since int64) (*View, error) {
+	return c.surveyWith(ctx, []string{name}, mirroring.Configs(), func(ctx context.Context, leader int32, partitions led) {
+		c.readOffsets(ctx, leader, partitions) // first, or a record that arrives in between would be before the end
+		found, err := c.listOffsets(ctx, leader, partitions, since, 0)
+		for _, p := range partitions[name] {
+			if offset, some := found[p]; some {
+				p.End = offset
+			}
+			p.Err = cmp.Or(p.Err, err)
+		}
+	})
+}
+
 // survey returns topics with their leaders, their offsets and the named configs. If configs is nil, it reads all configs.
 func (c *Cluster) survey(ctx context.Context, names, configs []string) (*View, error) {
+	return c.surveyWith(ctx, names, configs, c.readOffsets)
+}
+
+func (c *Cluster) surveyWith(ctx context.Context, names, configs []string, readOffsets func(context.Context, int32, led)) (*View, error) {
 	v, err := c.Look(ctx, names)
 	if err != nil {
 		return nil, err
 	}
 	var asking sync.WaitGroup
 	for leader, led := range c.byLeader(v) {
-		asking.Go(func() { c.readOffsets(ctx, leader, led) })
+		asking.Go(func() { readOffsets(ctx, leader, led) })
 	}
 	c.readConfigs(ctx, v, configs)
 	asking.Wait()
