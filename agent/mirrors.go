@@ -22,6 +22,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 	schemas := a.filterSchemas()
 	role, err := mirror.New(config, mirror.Deps{
 		ClusterID: a.grant.ClusterID, Sources: a.sources, Owns: a.group.Mirrors, Read: a.fetcher.Read, Write: a.producer.Mirror,
+		OffsetSince: a.fetcher.OffsetSince, ForgetLocations: a.fetcher.Withdraw,
 		Poll: a.client.PollMirrors, Schema: schemas.find, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {

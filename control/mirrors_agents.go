@@ -126,12 +126,16 @@ func (s *State) partitionNews(m *mirrorpb.Mirror, t *topicEntry, p *mirrorpb.Par
 	start := fromKafka(m) && p.GetSourceStart() > at.GetSourceStart() && p.GetSourceStart() <= maxMirrorOffset
 	complete := completeIsDue(&t.topic.Config, at, p, now) || s.wholeChanges(m, t, at, p, now)
 	end := s.endIsDue(m, at, p, now)
-	if !gap && !start && !complete && !end {
+	found := p.GetFoundStart() != nil && s.startIsNews(m, at, p.GetFoundStart())
+	if !gap && !start && !complete && !end && !found {
 		return nil
 	}
 	news := &mirrorpb.PartitionProgress{Index: index}
 	if gap {
 		news.Gap = p.GetGap()
+	}
+	if found {
+		news.FoundStart = p.GetFoundStart()
 	}
 	if start {
 		news.SourceStart = p.GetSourceStart()
@@ -203,6 +207,7 @@ func (s *State) noteEnd(m *mirrorpb.Mirror, p *mirrorpb.PartitionProgress) {
 }
 
 func (s *State) noteNews(x *session, m *mirrorpb.Mirror, t *topicEntry, news *mirrorpb.Progress, r *Result) {
+	s.startsFound(m, t, news.GetPartitions(), r)
 	var starts []*controlpb.LogStart
 	for _, p := range news.GetPartitions() {
 		if p.GetGap() != nil {

@@ -452,20 +452,19 @@ func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 	c.trim(m, t, ends, r)
 }
 
-// trim deletes a mirror's records before an offset in each partition.
+// trim deletes a mirror's records before an offset in some partitions.
 func (c mirrorChange) trim(m *mirrorpb.Mirror, t *topicEntry, ends []*controlpb.LogStart, r *Result) {
-	sourceStarts := make([]int64, len(t.slots))
+	sourceStarts := c.s.offsetsOf(t, (*mirrorpb.Position).GetSourceStart)
 	var removed int64
-	for i, slot := range t.slots {
-		p := c.s.index.partitions.At(slot)
-		removed += max(min(ends[i].GetOffset(), p.shownEnd())-p.logStart, 0)
-		sourceStarts[i] = c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
+	for _, x := range ends {
+		p := c.s.index.partitions.At(t.slots[x.GetIndex()])
+		removed += max(min(x.GetOffset(), p.shownEnd())-p.logStart, 0)
 	}
 	c.s.keepDeleted(t.topic.ID, ends)
 	c.s.followStarts(m, t, ends, byTrim, r)
 	// followStarts, which deleted the mirror's records, also raised the stored log starts of the source. Undo that: the source is unchanged.
 	for i, start := range sourceStarts {
-		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start })
+		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start.GetOffset() })
 	}
 	e := access.TopicEvent(c.by, &t.topic, describeTrim(t.topic.Name, ends))
 	e.Records = removed

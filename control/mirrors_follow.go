@@ -12,7 +12,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -77,13 +76,11 @@ func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
 			p.logStart = max(p.logStart, s.beforeGap(p, min(start, p.end)))
 			return
 		}
-		at.Missed, at.MissedAt = at.GetMissed()+start-at.GetNext(), s.clock.StateTime
-		at.Next, at.Epoch, at.Checksum, at.CompleteAt, at.Whole = start, mirroring.NoEpoch, 0, 0, false
-		// The mirror skips ahead to the source's log start. Drop all index entries now, since entries must cover consecutive offsets (I1).
-		for p.logStart = start; p.entries > 0; {
-			s.dropFirst(p)
+		// What it has had before it copied again, or what a person has deleted, it hasn't missed.
+		if missed := start - max(at.GetNext(), p.formerEnd, at.GetTrimmed()); missed > 0 {
+			at.Missed, at.MissedAt = at.GetMissed()+missed, s.clock.StateTime
 		}
-		p.end = start
+		s.jumpTo(p, at, start)
 	})
 }
 
@@ -141,11 +138,11 @@ func (s *State) sourceChanged(id topic.ID, r *Result) {
 // followShape gives a mirror the partition count and configs of its source, as far as the limits allow. The mirror's status shows what
 // could not be applied, and each progress report of an agent causes another try. So a mirror never keeps its source from changing.
 func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32, config map[string]string, r *Result) {
-	if everFiltered(m) && !t.topic.Config.Cleanup.Keyed() {
-		if c, why := s.parseConfig(config); why.Code == 0 && c.Cleanup.Keyed() {
-			s.failMirror(m, t, "its source has turned compaction on, and what its filter has withheld so far has deleted no keys: create another mirror", r)
+	if c, why := s.parseConfig(config); why.Code == 0 && c.Cleanup.Keyed() && !t.topic.Config.Cleanup.Keyed() {
+		if !s.compactionBegins(m, t, r) {
 			return
 		}
+		m = s.mirrors.of(t.topic.ID)
 	}
 	id, had := t.topic.ID, t.topic.Partitions
 	if config = mirrorConfig(config, m.GetSettings()); !maps.Equal(config, t.topic.Overrides) &&
@@ -229,8 +226,9 @@ func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *contro
 		before = p.keys.tombstones
 	}
 	for m, t := range s.mirrorsOf(p.topic) {
-		// A mirror needs no tombstones if it was created after the source had already removed the records that those tombstones delete.
-		if m.GetState() == following && s.mirrors.position(t.topic.ID, p.index).GetNext() < before && m.GetCreated() <= p.keys.since+s.limits.DeletionDelay.Milliseconds() {
+		// A mirror needs no tombstones if it began to copy after the source had already removed the records that those tombstones delete.
+		began := max(m.GetCreated(), m.GetCopiedAgain())
+		if m.GetState() == following && s.mirrors.position(t.topic.ID, p.index).GetNext() < before && began <= p.keys.since+s.limits.DeletionDelay.Milliseconds() {
 			s.failMirror(m, t, fmt.Sprintf("partition %d was behind for longer than delete.retention.ms, so it may have keys that its source has deleted", p.index), r)
 		}
 	}
@@ -277,7 +275,8 @@ func (s *State) recordsLost(p *partition, records int64) {
 	}
 }
 
-// checkMirrored refuses to delete a topic that has mirrors, and to change the partitions or configs that a mirror takes from its source.
+// checkMirrored refuses to delete a topic that has mirrors, to change the partitions or configs that a mirror takes from its source, and
+// a compaction that a mirror couldn't follow.
 func (s *State) checkMirrored(c *controlpb.Command) base.Status {
 	if n := len(s.mirrors.ofSource[string(c.GetDeleteTopic().GetId())]); n > 0 {
 		return base.Refuse(kafka.PolicyViolation, "the topic has mirrors, which would keep its records: delete them first (isthmus mirror list)")
@@ -286,6 +285,11 @@ func (s *State) checkMirrored(c *controlpb.Command) base.Status {
 	altered, _ := topicID(c.GetAlterTopicConfig().GetId())
 	if s.mirrors.readOnly(grown) != nil || s.mirrors.of(altered).GetState() == following {
 		return base.Refuse(kafka.PolicyViolation, "a mirror has the partitions and configs of its source: change them there, or shorten its retention with isthmus mirror alter")
+	}
+	if t := s.topics.byID[altered]; t != nil && !t.topic.Config.Cleanup.Keyed() && s.rules >= base.RecopyRules {
+		if config, why := s.parseConfig(c.GetAlterTopicConfig().GetConfig()); why.Code == 0 && config.Cleanup.Keyed() {
+			return s.checkCompaction(altered)
+		}
 	}
 	return base.Status{}
 }
@@ -311,7 +315,7 @@ func (s *State) mirrorRestored(id topic.ID, deleted int64, r *Result) {
 	if m == nil {
 		return
 	}
-	if m.GetEnded() == deleted {
+	if s.endWaits(id); m.GetEnded() == deleted {
 		s.dropCopiedRetention(m)
 	}
 	source := s.sourceOf(m)
@@ -327,6 +331,9 @@ func (s *State) mirrorRestored(id topic.ID, deleted int64, r *Result) {
 		why = byTrim
 	}
 	s.followStarts(m, s.topics.byID[id], s.logStarts(source), why, r)
+	if s.mirrors.of(source.topic.ID).GetNarrowed() >= max(deleted, 1) { // its records show what the source has hidden since
+		mirrorChange{s: s, by: authorOf(m)}.empty(m, s.topics.byID[id], r)
+	}
 }
 
 // checkRestorable refuses to restore a mirror whose source is deleted, since nothing could trim its records.

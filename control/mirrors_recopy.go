@@ -325,12 +325,12 @@ func (s *State) checkCompaction(id topic.ID) base.Status {
 func (s *State) compactionBegins(m *mirrorpb.Mirror, t *topicEntry, r *Result) bool {
 	if s.rules < base.RecopyRules {
 		if everFiltered(m) {
-			s.failMirror(m, t, "its source has turned compaction on, and what its filter has withheld so far has deleted no keys: create another mirror")
+			s.failMirror(m, t, "its source has turned compaction on, and what its filter has withheld so far has deleted no keys: create another mirror", r)
 		}
 		return !everFiltered(m)
 	}
 	if why := s.whyNoCompaction(m, t); why != "" {
-		s.failMirror(m, t, "its source has turned compaction on, but "+why+": create another mirror")
+		s.failMirror(m, t, "its source has turned compaction on, but "+why+": create another mirror", r)
 		return false
 	}
 	if _, filtered := s.ancestry(m); filtered {

@@ -132,7 +132,7 @@ func (s *State) startIsNews(m *mirrorpb.Mirror, at *mirrorpb.Position, found *mi
 func (s *State) startsFound(m *mirrorpb.Mirror, t *topicEntry, partitions []*mirrorpb.PartitionProgress, r *Result) {
 	var starts []*controlpb.LogStart
 	for _, p := range partitions {
-		if found := p.GetFoundStart(); found != nil {
+		if found := p.GetFoundStart(); found != nil && s.mirrors.position(t.topic.ID, p.GetIndex()).GetSeeksStart() {
 			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.SeeksStart = false })
 			starts = append(starts, &controlpb.LogStart{Index: p.GetIndex(), Offset: found.GetOffset()})
 		}

@@ -8,6 +8,9 @@ import (
 	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Read answers a Fetch of the agent itself. It has no connection, session, ACLs or quota, but the group's grants apply. It finds topics by
@@ -44,4 +47,19 @@ func (h *Handler) Read(ctx context.Context, req *kmsg.FetchRequest) (*kmsg.Fetch
 		return nil, fmt.Errorf("decode the agent's own fetch: %w", err)
 	}
 	return resp, nil
+}
+
+// OffsetSince returns the offset of a partition's first record at or after a time, or the partition's end if it has none.
+func (h *Handler) OffsetSince(ctx context.Context, p topic.Partition, millis int64) (int64, error) {
+	bounded, cancel := h.sched.Timeout(ctx, h.cfg.PlanTimeout)
+	defer cancel()
+	// The end comes first, or a record that arrives in between would be before it.
+	end, err := h.deps.Index.ListOffsets(bounded, []segment.OffsetQuery{{Partition: p, Timestamp: segment.TimestampLatest}})
+	if err != nil {
+		return 0, err
+	} else if end[0].Code != 0 {
+		return 0, fmt.Errorf("the control plane answered with code %d", end[0].Code)
+	}
+	offset, err := h.offsetSince(ctx, p, millis, end[0].Offset)
+	return int64(offset), err
 }

@@ -87,6 +87,7 @@ type track struct {
 	life      uint64 // changes when earlier answers become invalid
 	stopped   bool   // it is a mirror that has stopped, or a mirror of one. Only a plan tells whether more records can come
 	removed   bool   // the watch has dropped it; if a confirmed read finds it again, it is watched again
+	removedAt uint64 // the tick at which it last did. Answers to earlier queries may have records that a mirror has erased since
 	waiting   waiting
 	used      time.Duration
 	place     *list.Element
@@ -381,6 +382,10 @@ func (p *planner) answer(now time.Duration, q pendingQuery, plan *segment.Partit
 		t.waiting.wakeAll()
 		return
 	}
+	if q.tick <= t.removedAt {
+		t.waiting.wakeAll() // they ask again
+		return
+	}
 	t.raise(plan.LogStart, plan.HighWatermark, plan.LastStable)
 	t.read = max(t.read, q.tick)
 	t.negatives = slices.DeleteFunc(t.negatives, func(no negative) bool { return no.ofAllOffsets() && no.tick < q.tick })
@@ -519,7 +524,7 @@ func (p *planner) event(now time.Duration, ev *segment.Event) {
 	}
 	if ev.Removed {
 		p.invalidate(t)
-		t.removed = true
+		t.removed, t.removedAt = true, p.tick
 		t.waiting.wakeAll()
 		return
 	}

@@ -46,6 +46,10 @@ type Deps struct {
 	Owns func(kafka string, p topic.Partition) bool
 	// Read fetches from this cluster.
 	Read func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
+	// OffsetSince returns the offset of the first record at or after a time in a partition of this cluster, or else the partition's end.
+	OffsetSince func(ctx context.Context, p topic.Partition, millis int64) (int64, error)
+	// ForgetLocations makes Read ask the control plane again where records are.
+	ForgetLocations func()
 	// Write stores and commits rows in the order of the calls. wait returns a Kafka error code for each row.
 	Write    func(ctx context.Context, share string, rows []rows.Row) (wait func(context.Context) ([]int16, error), err error)
 	Log      *slog.Logger
@@ -71,7 +75,7 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 		return nil, err
 	}
 	r.follower, err = follow.New(follow.Config(config), follow.Deps{
-		Schema: deps.Schema, Filters: r.filters,
+		Schema: deps.Schema, Filters: r.filters, OffsetSince: deps.OffsetSince, ForgetLocations: deps.ForgetLocations,
 		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
 		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },
 	})

@@ -33,6 +33,8 @@ type mirror struct {
 	served  uint64
 	stop    string // why the mirror must stop permanently, or "" while it may go on
 	logged  string // the last fault that was logged
+	seeks   bool   // a goroutine is searching the source for the mirror's start
+	seeking trouble
 
 	// These fields are used only if the source is at Kafka.
 	watcher            *watcher
@@ -73,7 +75,7 @@ func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 		f.assign(ctx, work)
 	}
 	f.divide(ctx)
-	f.position(work)
+	f.position(ctx, work)
 	for _, m := range f.mirrors {
 		f.awaitSchemas(m)
 	}
@@ -98,7 +100,7 @@ func (f *Follower) awaitSchemas(m *mirror) {
 }
 
 func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
-	before := f.mirrors
+	before, stale := f.mirrors, false
 	f.mirrors = map[topic.ID]*mirror{}
 	for _, a := range work.GetAssignments() {
 		id, from := idOf(a.GetMirror().GetTopicId()), a.GetMirror().GetSource()
@@ -107,7 +109,8 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 		if fresh {
 			m = &mirror{id: id, sourceID: idOf(from.GetTopicId()), source: from, cursors: map[int32]*cursor{}}
 			m.owner = cmp.Or(from.GetShare(), a.GetShare())
-			m.created = time.Now().Add(-time.Duration(work.GetTime()-a.GetMirror().GetCreated()) * time.Millisecond)
+			m.created = time.Now().Add(-time.Duration(work.GetTime()-max(a.GetMirror().GetCreated(), a.GetMirror().GetCopiedAgain())) * time.Millisecond)
+			stale = stale || a.GetMirror().GetCopiedAgain() != 0
 		}
 		if from.GetKafka() != "" {
 			if m.watcher = f.watcherOf(ctx, from.GetKafka()); m.watcher == nil {
@@ -126,6 +129,10 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 		}
 		m.stored = config
 	}
+	// The source may be a mirror that copies again too. The watch says so as well, but may be late, and then its old records would be copied.
+	if stale {
+		f.deps.ForgetLocations()
+	}
 	for id, m := range before {
 		if f.mirrors[id] != m {
 			f.forget(m)
@@ -138,6 +145,7 @@ func sameRows(a, b *mirrorpb.Assignment) bool {
 	return a.GetShareId() == b.GetShareId() && a.GetShare() == b.GetShare() && a.GetRegistry() == b.GetRegistry() &&
 		proto.Equal(a.GetMirror().GetSettings().GetFilter(), b.GetMirror().GetSettings().GetFilter()) &&
 		a.GetConfig()["cleanup.policy"] == b.GetConfig()["cleanup.policy"] &&
+		a.GetMirror().GetStart() == b.GetMirror().GetStart() &&
 		a.GetMirror().GetVersion() == b.GetMirror().GetVersion() && a.GetMirror().GetState() == b.GetMirror().GetState()
 }
 
@@ -195,7 +203,7 @@ func (f *Follower) divide(ctx context.Context) {
 }
 
 // position gives each cursor that has asked for its position the offset at which it goes on copying, from the control plane's answer.
-func (f *Follower) position(work *mirrorpb.Work) {
+func (f *Follower) position(ctx context.Context, work *mirrorpb.Work) {
 	got := map[*cursor]*mirrorpb.Position{}
 	for _, list := range work.GetPositions() {
 		if m := f.mirrors[idOf(list.GetTopicId())]; m != nil && m.follows() && m.forbidden == nil && m.GetMirror().GetVersion() == list.GetVersion() {
@@ -204,15 +212,22 @@ func (f *Follower) position(work *mirrorpb.Work) {
 			}
 		}
 	}
+	seekers := map[*mirror][]*cursor{}
 	for _, c := range f.asked {
 		switch at, p := got[c], c.pass; {
 		case at == nil: // the control plane has sent no position for this cursor, so the agent's next report asks again
+		case at.GetSeeksStart():
+			f.drop(c)
+			c.found, seekers[c.mirror] = nil, append(seekers[c.mirror], c) // if it has reported an offset, that was refused
 		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch() && cmp.Or(at.GetChecksum(), p.gap.GetChecksum()) == p.gap.GetChecksum():
 			c.placed, p.gap = at.GetNext(), nil
 			c.mirror.outbox.schedule(c)
 		default:
 			f.begin(c, at, work.GetTime())
 		}
+	}
+	for m, cursors := range seekers {
+		f.seekStarts(ctx, m, cursors)
 	}
 	f.asked = nil
 }

@@ -17,6 +17,8 @@ type cursor struct {
 	flying int   // rows that were sent and have no answer, even if the cursor has started again since
 	placed int64 // the offset up to which the mirror has been placed, as far as the agent knows; -1: unknown
 
+	found *mirrorpb.FoundStart // where the mirror starts, until the control plane knows it
+
 	reading, writing trouble
 	doubted          int64 // how far the mirror was placed when the cursor last found a reason to stop it; -1: never
 	served, reported uint64
@@ -71,7 +73,7 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	if config.Registry = m.GetRegistry(); m.watcher != nil {
 		config.Kafka, config.Checker = true, f.checker
 	}
-	c.placed = at.GetNext()
+	c.placed, c.found = at.GetNext(), nil
 	c.pass = &pass{builder: rows.NewBuilder(config), from: c.placed, next: c.placed, epoch: at.GetEpoch(), lane: history, checked: unchecked, whole: at.GetWhole()}
 	if at.GetCompleteAt() != 0 {
 		c.complete = later(c.complete, time.Now().Add(-time.Duration(now-at.GetCompleteAt())*time.Millisecond))

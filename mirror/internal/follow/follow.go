@@ -47,6 +47,9 @@ type Deps struct {
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 
+	OffsetSince     func(context.Context, topic.Partition, int64) (int64, error)
+	ForgetLocations func()
+
 	SchemaDoubts map[string]func() error
 	Schema       func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
 	Filters      *source.Filters
@@ -57,6 +60,7 @@ type Kafka interface {
 	Look(ctx context.Context, names []string) (*remote.View, error)
 	LookEverywhere(ctx context.Context, v *remote.View, names []string) ([]*remote.View, error)
 	Survey(ctx context.Context, names []string) (*remote.View, error)
+	SurveySince(ctx context.Context, name string, since int64) (*remote.View, error)
 	Fetch(ctx context.Context, broker int32, history bool, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
 	EndsOfEpochs(ctx context.Context, broker int32, req *kmsg.OffsetForLeaderEpochRequest) (*kmsg.OffsetForLeaderEpochResponse, error)
 	Refusal(code int16, operation, thing string) error

@@ -104,6 +104,15 @@ func (k *fakeKafka) Survey(ctx context.Context, names []string) (*remote.View, e
 	return k.Look(ctx, names)
 }
 
+// SurveySince takes a record's offset for its time.
+func (k *fakeKafka) SurveySince(ctx context.Context, name string, since int64) (*remote.View, error) {
+	v, err := k.Look(ctx, nil)
+	for i, p := range v.Topics[name].Partitions {
+		v.Topics[name].Partitions[i].End = min(p.End, since)
+	}
+	return v, err
+}
+
 func (k *fakeKafka) LookEverywhere(context.Context, *remote.View, []string) ([]*remote.View, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

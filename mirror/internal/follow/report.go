@@ -79,7 +79,7 @@ func (m *mirror) fault() error {
 	if m.schemaDoubt != nil && time.Since(m.waiting) > schemaTimeout {
 		return fmt.Errorf("readers might decode new records wrongly, because %w", m.schemaDoubt)
 	}
-	err := m.looking.lasting()
+	err := cmp.Or(m.looking.lasting(), m.seeking.lasting())
 	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {
 		if c := m.cursors[i]; c != nil {
 			err = cmp.Or(c.writing.err, c.reading.lasting(), c.starvation(), c.slowness())
@@ -107,15 +107,17 @@ func (c *cursor) slowness() error {
 }
 
 // gapPause returns the time between a cursor's reports of gaps. Unreadable records shorten it: the mirror's owner may be waiting to see them.
+// So does copying again, because readers wait until the position has got through the history.
 func (c *cursor) gapPause() time.Duration {
-	if c.mirror.filter == nil || c.pass.builder.HasUnreadable() {
+	again := c.mirror.GetMirror().GetCopiedAgain() != 0 && c.placed < c.backlog
+	if c.mirror.filter == nil || c.pass.builder.HasUnreadable() || again {
 		return c.mirror.freshness
 	}
 	return max(c.mirror.freshness, quietGap)
 }
 
 func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.PartitionProgress {
-	m, out := c.mirror, &mirrorpb.PartitionProgress{Index: c.index, SourceStart: c.start}
+	m, out := c.mirror, &mirrorpb.PartitionProgress{Index: c.index, SourceStart: c.start, FoundStart: c.found}
 	switch p := c.pass; {
 	case !m.follows() || m.forbidden != nil || c.flying > 0:
 	case p == nil:

@@ -62,7 +62,7 @@ func scenario(t *testing.T, play func(*rig)) {
 		var err error
 		if r.f, err = New(Config{Memory: testMemory, FlushBytes: 128 << 10, MaxInflated: 1 << 20}, Deps{
 			Kafka: func(string) (Kafka, bool) { return r.kafka, true }, Owns: func(string, topic.Partition) bool { return !r.disowned },
-			Write: r.write, Hurry: func() {}, Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(),
+			Write: r.write, Hurry: func() {}, ForgetLocations: func() {}, Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(),
 		}); err != nil {
 			t.Fatal(err)
 		}

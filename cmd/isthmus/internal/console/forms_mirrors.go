@@ -66,6 +66,7 @@ func (v *visit) offerMirror(f *form, topic string, typed bool) bool {
 	}
 	if chosen {
 		f.add(field{Name: "mirror-share", Label: "Share of the mirror", flag: "mirror-share", Hint: "Leave it empty for the share for-GROUP."})
+		f.add(field{Name: "mirror-start", Label: "Records from", flag: "mirror-start", Hint: "A date, end or beginning. Leave it empty for the latest start of its other topics."})
 	}
 	group := strings.TrimSpace(f.values.Get("group"))
 	if slices.ContainsFunc(v.cluster.config.Revocations, func(r client.Revocation) bool { return r.Group == group }) {
@@ -110,17 +111,31 @@ func (v *visit) alterFilterForm(f *form) {
 		return
 	}
 	f.Title, f.Button, f.words = "The filter of "+short(m.Topic), "Change the filter", []string{"mirror", "alter"}
-	f.Notes = []string{"What passes now: " + printable.Line(m.Filter.String()) + ".", "A new filter applies to the records that are copied from now on."}
+	f.Notes = []string{"What passes now: " + printable.Line(m.Filter.String()) + ".", filterChangeNote}
 	// --remove-filter makes the other flags the whole filter. Otherwise a list without ticks would stay as it is.
 	was := sumOf(fmt.Sprintf("%q", *cmp.Or(m.Filter, &mirrortext.Filter{})))
 	f.term(field{Name: "was", args: func(string) []string { return []string{"--remove-filter", "--yes"} }}, was)
 	v.editFilter(f, cmp.Or(classIf(m.SourceShare != "", m.Source), m.Topic), m.Filter)
 	trim := f.add(field{
 		Kind: checkField, Name: "trim", Label: "Delete the records that the mirror has so far", flag: "trim",
-		Hint: "Otherwise readers keep what the old filter has let through. They are not copied again.",
+		Hint: "They are not copied again.",
 	})
+	f.add(field{Kind: checkField, Name: "history", Label: "Apply a wider filter to the old records too", flag: "history"})
+	v.offerLosses(f, m.Topic)
 	if trim.Value != "" {
 		f.Filter.trims = v.records(m.Topic)
+	}
+}
+
+const filterChangeNote = "With a filter that hides anything, the old records are copied again, and new ones wait until then. One that only shows more applies from now on."
+
+// offerLosses asks for the consent that a narrower filter needs if some records can't be copied again.
+func (v *visit) offerLosses(f *form, name string) {
+	if self, _ := mirrortext.Around(v.cluster.Mirrors, name); self != nil && len(self.Losses) > 0 {
+		f.add(field{
+			Kind: checkField, Name: "delete-records", Label: "Delete records that can't be copied again", flag: "delete-records",
+			Hint: "A filter that hides anything needs this, for " + short(strings.Join(self.Losses, ", ")) + ".",
+		})
 	}
 }
 
@@ -137,7 +152,7 @@ func (f *form) fits(x *mirrortext.Filter) bool {
 // editFilter adds a filter that can't be switched off. A form that is new or outdated gets the present filter, which may be nil.
 func (v *visit) editFilter(f *form, topic string, present *mirrortext.Filter) {
 	if now := cmp.Or(present, &mirrortext.Filter{}); f.outdated {
-		for _, name := range []string{"drop", "rest", "listed", "seen", "trim"} {
+		for _, name := range []string{"drop", "rest", "listed", "seen", "trim", "history", "delete-records"} {
 			f.values.Del(name)
 		}
 		whole := present != nil && len(now.Keep)+len(now.Hash) == 0

@@ -107,10 +107,10 @@ func (v *visit) refilterFields(f *form, m mirrortext.Mirror) {
 	f.Title = fmt.Sprintf("The filter of %s for %s", short(m.Source), short(f.group))
 	f.Notes = []string{
 		"What passes now: " + printable.Line(m.Filter.String()) + ".",
-		"A filter that hides more deletes the records copied so far. One that only shows more applies from now on.",
+		filterChangeNote,
 	}
 	if m.Filter != nil && m.Filter.Older == mirrortext.OlderPresent {
-		f.Notes = append(f.Notes, "To delete the older records, send the form as it is.")
+		f.Notes = append(f.Notes, "To copy the older records again with this filter, send the form as it is.")
 	}
 	f.values.Set("topic", m.Source)
 	f.add(field{Kind: fixedField, Name: "topic", flag: "topic"})
@@ -130,6 +130,7 @@ func (v *visit) refilterFields(f *form, m mirrortext.Mirror) {
 		f.values.Del("mirror-share")
 	}
 	v.editFilter(f, m.Source, m.Filter)
+	v.offerLosses(f, m.Topic)
 	f.add(field{
 		Name: "mirror-share", Label: "Share of the mirror", flag: "mirror-share", Default: classIf(m.Share != mirrortext.ShareFor(f.group), m.Share),
 		Hint: "Name another share only if other groups read " + short(m.Topic) + " too.",

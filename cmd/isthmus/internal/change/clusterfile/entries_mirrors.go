@@ -3,6 +3,7 @@ package clusterfile
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -18,11 +19,8 @@ type Mirror struct {
 	Freshness span    `yaml:"freshness" doc:"How long agents collect records for one object, 100ms to 1m. Default: 1s."`
 	Retention period  `yaml:"retention" doc:"How long records stay after they were copied, unless the source deletes them earlier. A new mirror has the whole history for that long."`
 	Filter    *Filter `yaml:"filter" doc:"Which records and fields pass. Default: all. A wider one needs apply --widen-filters."`
-	Start     string  `yaml:"start" enum:"beginning end" doc:"end: the mirror gets only the records that arrive after its creation. It counts only when the mirror is created. Default: beginning."`
+	Start     string  `yaml:"start" doc:"A date or time: the mirror gets only the records from then on, and a later one deletes records. end: from its creation on. Default: beginning, or the start that it has."`
 }
-
-// StartAtEnd is the start of a mirror that gets no history.
-const StartAtEnd = "end"
 
 func (m *Mirror) tidy() error {
 	from := m.Origin()
@@ -30,6 +28,9 @@ func (m *Mirror) tidy() error {
 		if err := schema.CheckRegistry(from.GetKafka()); err != nil {
 			return m.Fault("from", err)
 		}
+	}
+	if err := tidyStart(&m.Start); err != nil {
+		return m.Fault("start", err)
 	}
 	trim(&m.Group)
 	m.From, m.Freshness = mirroring.Name(from), cmp.Or(m.Freshness, span(mirroring.DefaultFreshness.Milliseconds()))
@@ -57,7 +58,9 @@ func (t *Topic) SetMirror(m *mirrorpb.Mirror) {
 	s := m.GetSettings()
 	t.Partitions, t.Config = nil, nil
 	t.Mirror = &Mirror{From: mirroring.Name(m.GetSource()), Group: s.GetGroup(), Freshness: span(s.GetFreshnessMs()), Retention: period(s.GetRetentionMs())}
-	t.Mirror.Filter = filterOf(s.GetFilter())
+	if t.Mirror.Filter = filterOf(s.GetFilter()); m.GetStart() != 0 {
+		t.Mirror.Start = StartOf(time.UnixMilli(m.GetStart()))
+	}
 }
 
 // checkMirror refuses the fields about which a mirror's source decides.

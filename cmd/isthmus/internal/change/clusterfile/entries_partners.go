@@ -92,7 +92,7 @@ type PartnerTopic struct {
 	Envelope    string   `yaml:"envelope" doc:"debezium or debezium-full: values are changes of rows, and paths name columns."`
 	Mirror      *bool    `yaml:"mirror" doc:"The partner gets a copy, and nothing else of the topic's share. A filter, start and mirror_group imply it."`
 	MirrorGroup string   `yaml:"mirror_group" doc:"The group whose agents make that copy. Default: the only one with the role mirror."`
-	Start       string   `yaml:"start" enum:"beginning end" doc:"end: a new copy gets only the records that arrive from then on. Default: beginning."`
+	Start       string   `yaml:"start" doc:"A date or time: the partner gets only the records from then on, and a later one deletes records. end: from the copy's creation on. beginning: all. Default: the partner's latest start."`
 
 	Filter *Filter // of the fields above; nil: everything passes. It may lack its format
 }
@@ -113,6 +113,9 @@ func (t *PartnerTopic) tidy() error {
 		if t.Format == "" { // only the cluster knows the default
 			t.Filter.Format = ""
 		}
+	}
+	if err := tidyStart(&t.Start); err != nil {
+		return t.Fault("start", err)
 	}
 	implied := t.Filter != nil || t.Start != "" || t.MirrorGroup != ""
 	switch t.Mirror = cmp.Or(t.Mirror, &implied); {

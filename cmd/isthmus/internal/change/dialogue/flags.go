@@ -39,9 +39,9 @@ func AddCopyFlags(flags *pflag.FlagSet) *CopyFlags {
 	c.flags.BoolVar(&c.on, "mirror", false, "open only the topic, not its share: copy it to the mirror TOPIC-for-GROUP, and give access to that; a filter implies it")
 	c.flags.StringVar(&c.share, "mirror-share", "", "share of that mirror, which is then named TOPIC-SHARE (default for-GROUP)")
 	c.flags.StringVar(&c.group, "mirror-group", "", "group whose agents copy it (default: the only one with the role mirror)")
-	c.flags.StringVar(&c.start, "mirror-start", "beginning", "end: that mirror gets only the records that arrive from now on")
+	c.flags.StringVar(&c.start, "mirror-start", "beginning", "give only the records from a date or time on, or with end from now on; implies a mirror, and later topics inherit it")
 	cli.AddOnlyTyped(c.flags, func(flags *pflag.FlagSet) {
-		flags.BoolVar(&c.deleteRecords, "delete-records", false, "in a script: allow a filter that looks misspelt to delete the records copied so far")
+		flags.BoolVar(&c.deleteRecords, "delete-records", false, "in a script: allow a later start, or a filter that looks misspelt, to delete records")
 		flags.BoolVar(&c.widenFilters, "widen-filters", false, "in a script: allow a topic to lose its filter, all its conditions, or its choice of fields")
 	})
 	return c
@@ -53,6 +53,8 @@ func (c *CopyFlags) allow(p *planner.Plan, samples map[string]planner.Sample) er
 	switch {
 	case p.Widens != "" && p.DropsFilter && !c.widenFilters:
 		return fmt.Errorf("\nThe partner has a filter, and this shows more: %s. If that is meant, add --widen-filters", p.Widens)
+	case p.LosesForGood && !c.deleteRecords:
+		return errors.New("\nThis deletes records that can't be copied again. If that is meant, add --delete-records")
 	case p.DeletesRecords && misspelt && !c.deleteRecords:
 		return errors.New("\nThe filter looks misspelt, and records would be deleted. If it is right, add --delete-records")
 	}
@@ -75,7 +77,9 @@ func (c *CopyFlags) Topics(o *cli.Operator, all []client.AccessGrant) (topics []
 		if copied.Filter, err = c.filter.Over(nil); err != nil {
 			return nil, err
 		}
-		if copied.Start, err = mirrors.ParseStart(o, "mirror-start", c.start, nil); err != nil {
+	}
+	if c.flags.Changed("mirror-start") {
+		if copied.Start, err = mirrors.ParseStart(o, "mirror-start", c.start); err != nil {
 			return nil, err
 		}
 	}

@@ -47,10 +47,10 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 
 // mayAlter refuses what the control plane would refuse too, but only after a group has got its grants.
 func (c *Cluster) mayAlter(s *mirrorpb.Status, m planned) error {
-	switch {
+	switch state := c.mirrors[m.GetTopic()].GetMirror().GetState(); {
 	case s.GetLimited() || !c.Rights.Decides(m.GetShare()) || (m.sourceShare != "" && !c.Rights.Decides(m.sourceShare)):
 		return fmt.Errorf("altering mirror %s needs a binding with own for its share and its source's, or admin", m.GetTopic())
-	case c.mirrors[m.GetTopic()].GetMirror().GetState() != mirrorpb.State_STATE_FOLLOWING:
+	case state == mirrorpb.State_STATE_PROMOTED, state == mirrorpb.State_STATE_STOPPED && m.GetSettings().GetGroup() != s.GetMirror().GetSettings().GetGroup():
 		return fmt.Errorf("mirror %s no longer follows its source, so it can't change, and no group can take it over (isthmus mirror describe %[1]s says why)", m.GetTopic())
 	}
 	return nil
@@ -87,10 +87,7 @@ func (p *Plan) planRefilter(ctx context.Context, o *cli.Operator, c *Cluster, m 
 	}
 	otherSecret := old.Hashes() && rules.Hashes() && was.GetSecretFingerprint() != next.GetFilter().GetSecretFingerprint()
 	if otherSecret {
-		p.note("with the new secret, hashes in %s no longer equal the earlier ones", m.GetTopic())
-	}
-	if c.compacts(m) && !change.GetTrim() && (!rules.SameKeys(old) || (otherSecret && !rules.Shows(filter.Part{Key: true}))) {
-		return errors.New("the source is compacted, and this changes the mirror's keys, so later records would not replace the earlier ones: add --trim, or create another mirror")
+		p.note("with the new secret, hashes in %s no longer equal those that its readers have", m.GetTopic())
 	}
 	return nil
 }

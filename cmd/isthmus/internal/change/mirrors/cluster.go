@@ -69,6 +69,9 @@ func (c *Cluster) Topic(name string) (topic.Topic, bool) {
 	return t, found
 }
 
+// Mirror returns the mirror with a name, without its partitions, or nil.
+func (c *Cluster) Mirror(name string) *mirrorpb.Status { return c.mirrors[name] }
+
 // TopicsIn returns the sorted names of a share's topics.
 func (c *Cluster) TopicsIn(share string) (names []string) {
 	for name, in := range c.shareOf {

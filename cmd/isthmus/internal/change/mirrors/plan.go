@@ -133,7 +133,7 @@ func (c *Cluster) Prepare(ctx context.Context, o *cli.Operator, order Order) (*P
 	if err := p.checkDefaults(c); err != nil {
 		return nil, err
 	}
-	if err := p.planStarts(ctx, o, c); err != nil {
+	if err := p.planStarts(c); err != nil {
 		return nil, err
 	}
 	if err := p.planPatterns(c, from); err != nil {

@@ -126,7 +126,7 @@ func (p *Plan) change(f reach.Facts) reach.Facts {
 			f = f.WithMirror(mirrortext.Mirror{
 				Topic: m.GetTopic(), Share: m.GetShare(), Source: m.source(), SourceShare: m.sourceShare, Group: m.GetSettings().GetGroup(),
 				State:  mirrortext.Following,
-				Filter: mirrortext.FilterOf(m.GetSettings().GetFilter()),
+				Filter: mirrortext.FilterOf(m.GetSettings().GetFilter()), Start: p.order.Start.Time(),
 			})
 		}
 	}

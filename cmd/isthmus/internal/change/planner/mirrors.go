@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dustin/go-humanize"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/revocation"
@@ -22,9 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
-	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -47,8 +46,10 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 		Name: name, From: []string{g.Topic}, Share: client.Share{Name: share}, Settings: &mirrorpb.Settings{Group: cmp.Or(c.Group, restarted.GetSettings().GetGroup()), Filter: c.Filter}, Flags: c.Flags,
 		Reader: g.Group, UnnamedShare: c.Share == "" && !has,
 	}
-	if !has || !p.wish.Declared {
-		order.Start = c.Start
+	order.Start = p.startFor(g.Topic, name, c.Start, has)
+	keepsStart := restarted != nil && !order.Start.Given()
+	if keepsStart {
+		order.Start = mirrors.StartAt(have.Start)
 	}
 	for _, t := range p.wish.Put {
 		if t.Copy != nil {
@@ -59,8 +60,8 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 	if err != nil {
 		return "", "", err
 	}
-	if p.next = p.next.After(plan); restarted != nil && order.Start == (mirrors.Start{}) {
-		plan.StartAt(restarted.GetStarts())
+	if p.next = p.next.After(plan); keepsStart {
+		plan.StartLike(restarted.GetStarts(), restarted.GetStart())
 	}
 	m, _ := p.next.Reach.Mirror(name)
 	if restarted != nil {
@@ -77,7 +78,7 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 		p.Mirrors = append(p.Mirrors, Mirror{Name: name, Source: g.Topic, Filter: m.Filter.Proto(), Created: true})
 		return name, share, nil
 	}
-	return name, share, p.planFilter(ctx, m, plan.Refilter(), p.wish.Declared && c.Start != mirrors.Start{})
+	return name, share, p.planChange(ctx, m, plan.Refilter(), order.Start)
 }
 
 // restartMirrors creates the stopped mirrors of renewed topics again, with the same settings.
@@ -114,9 +115,9 @@ func (p *Plan) dropStopped(ctx context.Context, name string) (*controlpb.CreateM
 	if err != nil || !s.GetMirror().GetForPartner() || !bytes.Equal(s.GetMirror().GetSource().GetTopicId(), source.ID[:]) {
 		return nil, err
 	}
-	create := &controlpb.CreateMirror{Topic: name, Share: m.Share, Source: m.Source, Settings: s.GetMirror().GetSettings(), ForPartner: true}
+	create := &controlpb.CreateMirror{Topic: name, Share: m.Share, Source: m.Source, Settings: s.GetMirror().GetSettings(), ForPartner: true, Start: s.GetMirror().GetStart()}
 	for _, x := range s.GetPartitions() {
-		create.Starts = append(create.Starts, x.GetStart())
+		create.Starts = append(create.Starts, max(x.GetStart(), x.GetPosition().GetTrimmed()))
 	}
 	t, hasTable, err := p.O.Client.Table(ctx, name)
 	if hasTable {
@@ -209,28 +210,14 @@ func (p *Plan) otherUse(m mirrortext.Mirror) string {
 	return ""
 }
 
-// planFilter plans what a mirror that exists needs. change is nil if it has the wanted filter. With startsLater, the mirror isn't made
-// again, because that copies the history.
-func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *controlpb.AlterMirror, startsLater bool) error {
-	hasOlder, other := m.Filter != nil && m.Filter.Older == mirrortext.OlderPresent, p.otherUse(m)
-	if change == nil && !hasOlder {
-		return nil
-	}
-	s, err := mirrors.Find(ctx, p.O, m.Topic)
-	if err != nil {
+// planChange plans what a mirror that exists needs. change is nil if it has the wanted filter.
+func (p *Plan) planChange(ctx context.Context, m mirrortext.Mirror, change *controlpb.AlterMirror, start mirrors.Start) error {
+	hasOlder := m.Filter != nil && m.Filter.Older == mirrortext.OlderPresent
+	s := p.next.Mirror(m.Topic)
+	start, err := p.laterStart(s, start)
+	switch other := p.otherUse(m); {
+	case err != nil || (change == nil && !hasOlder && !start.Given()):
 		return err
-	}
-	_, hasTable, err := p.O.Client.Table(ctx, m.Topic)
-	if err != nil {
-		return err
-	}
-	unused, err := p.isUnused(ctx, s)
-	if unused = unused && other == "" && !hasTable && !startsLater; err != nil {
-		return err
-	}
-	source, _ := p.was.Topic(m.Source)
-	compacted := source.Config.Cleanup.Keyed()
-	switch {
 	case other != "":
 		return Defeated{fmt.Errorf("the mirror %s can't change for %s alone, because %s: give %[2]s a mirror of its own with --mirror-share", m.Topic, p.wish.Group, other)}
 	case change == nil:
@@ -238,37 +225,38 @@ func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *cont
 		change = &controlpb.AlterMirror{Topic: m.Topic, Was: settings, Settings: settings}
 	}
 	was, next := change.GetWas().GetFilter(), change.GetSettings().GetFilter()
+	refilters := !proto.Equal(was, next)
 	p.noteFilter(m.Source, m.Filter, next)
-	narrows, otherKeys := compare(was, next)
-	change.Trim = narrows || (hasOlder && next != nil)
+	// Until a partner has joined, "from now on" is the same as from the start. An interrupted plan may have made the mirror before its invitation.
+	unjoined := p.Before.Invited || (!p.knowsPartner() && p.was.Rights.SeesAll())
+	old, err := mirrors.PlanOldRecords(s, change, hasOlder || (refilters && unjoined))
+	if err != nil {
+		return err
+	}
 	p.Mirrors, p.changed = append(p.Mirrors, Mirror{Name: m.Topic, Source: m.Source, Filter: next, was: was}), append(p.changed, m.Topic)
 	after := m
-	if after.Filter, after.Counts = mirrortext.FilterOf(next), nil; next != nil && m.Filter != nil && !change.GetTrim() && !unused {
+	if after.Filter, after.Counts = mirrortext.FilterOf(next), nil; next != nil && m.Filter != nil && !old.Copied {
 		after.Filter.Older = m.Filter.Older
 	}
-	p.assume(p.Facts().WithoutMirror(m.Topic).WithMirror(after))
 	text := fmt.Sprintf("the filter of %s is %s", m.Topic, after.Filter)
-	if unused {
-		p.deleteMirror(m)
-		create := &controlpb.CreateMirror{Topic: m.Topic, Share: m.Share, Source: m.Source, Settings: change.GetSettings(), ForPartner: s.GetMirror().GetForPartner()}
-		p.changeMirror(creatingMirrors, "create the mirror again: "+text, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: create}})
-		return nil
+	if old.Copied {
+		text += ", and it is copied again"
 	}
-	if compacted && (change.GetTrim() || otherKeys) {
-		return Defeated{fmt.Errorf("%s is compacted, so its mirror would lose every key that isn't written again. Remove the topic first, and then run this again for a new copy: "+
-			"isthmus revoke %s --topic %[1]s", m.Source, p.wish.Group)}
+	if old.ShowMore {
+		p.Widens = cmp.Or(p.Widens, m.Source+": its old records may show more when they are copied again")
 	}
-	if change.GetTrim() {
-		p.DeletesRecords, text = true, text+", and its records are deleted"
-		err = p.warnOfLoss(ctx, m, "This deletes the %s, which may show more than the new filter.", true)
-		if !p.wish.Declared {
-			p.warn("To have the history copied with the new filter, remove the topic with isthmus revoke, and add it again.")
-		}
-	} else {
-		p.warn("The new filter applies from now on: earlier records aren't copied again.")
+	if p.LosesForGood = p.LosesForGood || len(old.Losses) > 0 || (start.Given() && !unjoined); start.Given() {
+		change.Start, after.Start = start.Millis(), start.Time()
+		text += ", and it starts at " + start.String()
+		p.warn("This deletes the records of %s before %s.", m.Topic, start)
 	}
+	p.DeletesRecords = p.DeletesRecords || p.LosesForGood
+	if sentences := old.Sentences(); (refilters || old.Copied) && (!unjoined || len(old.Losses) > 0) {
+		p.warn("%s", strings.Join(sentences, " "))
+	}
+	p.assume(p.Facts().WithoutMirror(m.Topic).WithMirror(after))
 	p.changeMirror(refiltering, "alter the mirror: "+text, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: change}})
-	return err
+	return nil
 }
 
 // noteFilter notes how a filter shows more than the last one. It says first if a filter loses all its conditions, or its choice of fields.
@@ -288,40 +276,6 @@ func (p *Plan) noteFilter(source string, was *mirrortext.Filter, next *mirrorpb.
 		p.DropsFilter = true
 		p.warnFirst("%s will get ALL fields of %s, no longer only %s.", p.wish.Group, source, was.ShortFields())
 	}
-}
-
-// compare reports whether records that have passed one filter may show more than the next does, and whether they have other keys.
-// A filter of a later version can't be compared, and counts as both.
-func compare(was, next *mirrorpb.Filter) (narrows, otherKeys bool) {
-	earlier, wasErr := filter.Parse(was)
-	rules, err := filter.Parse(next)
-	if wasErr != nil || err != nil {
-		return true, true
-	}
-	return earlier.ShowsMore(rules), !rules.SameKeys(earlier)
-}
-
-// isUnused reports whether a new mirror in place of one that exists would disturb no reader, and reveal no history that was left out.
-func (p *Plan) isUnused(ctx context.Context, s *mirrorpb.Status) (bool, error) {
-	m := s.GetMirror()
-	neverPassed := m.GetVersion() == 1 && s.GetCounts() != nil && s.GetCounts().GetPassed() == 0 && s.GetBytes() == 0
-	neverPassed = neverPassed || !slices.ContainsFunc(s.GetPartitions(), func(x *mirrorpb.PartitionStatus) bool { return x.GetEnd() > 0 })
-	// An interrupted plan may have made the mirror before the partner's first invitation.
-	unjoined := p.Before.Invited || (!p.knowsPartner() && p.was.Rights.SeesAll())
-	if (!unjoined && !neverPassed) || m.GetSettings().GetRetentionMs() > 0 {
-		return false, nil
-	}
-	var queries []segment.OffsetQuery
-	for i := range s.GetPartitions() {
-		queries = append(queries, segment.OffsetQuery{Partition: topic.Partition{Topic: topic.ID(m.GetSource().GetTopicId()), Index: int32(i)}, Timestamp: segment.TimestampEarliest})
-	}
-	starts, err := p.O.Client.ListOffsets(ctx, queries)
-	for i, at := range starts {
-		if at.Code != 0 || s.GetPartitions()[i].GetStart() > int64(at.Offset) {
-			return false, err
-		}
-	}
-	return err == nil, err
 }
 
 // deleteMirrors deletes the partner's mirrors of a source, apart from one that it keeps, those that it still has a grant for, and those
@@ -377,7 +331,7 @@ func (p *Plan) changeMirror(phase int, text string, r *controlpb.ChangeMirrorReq
 		if err := mirrors.Change(p.O, r); err != nil {
 			return fmt.Errorf("change mirror %s: %w", cmp.Or(r.GetDelete(), r.GetCreate().GetTopic(), r.GetAlter().GetTopic()), err)
 		}
-		if r.GetAlter().GetTrim() || r.GetDelete() != "" {
+		if r.GetAlter().GetHistory() || r.GetDelete() != "" {
 			mirrors.AwaitAgents(p.O)
 		}
 		return nil

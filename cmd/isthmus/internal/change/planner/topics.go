@@ -60,6 +60,11 @@ func (p *Plan) put(ctx context.Context, t Topic) (err error) {
 	if t.OnlyRenews && t.Copy == nil && p.renewTopic(g, t.AnyAccess) {
 		return nil
 	}
+	if t.Copy == nil {
+		if t.Copy, err = p.copyForStart(t, g); err != nil {
+			return err
+		}
+	}
 	if t.KeepsEnd && g.Share != controlpb.AllShares {
 		if g.Until, err = p.usualEnd(g); err != nil {
 			return err

@@ -30,7 +30,7 @@ type Wish struct {
 
 	// Uninvited is for the commands that give grants: the group need not be a partner, and gets no invitation.
 	Uninvited bool
-	// Declared is for files, which repeat all terms each time: a mirror's start counts only while the partner lacks the mirror.
+	// Declared is for files, which repeat all terms each time: a start that is no time counts only while the partner lacks the mirror.
 	Declared bool
 	// Sketch keeps the planner from asking the leader about invitations and roles, for a view that isn't real yet, or a caller who only looks.
 	Sketch bool
@@ -57,7 +57,8 @@ type Topic struct {
 	// OnlyRenews, without Copy, sets only the end of the grants that the partner has for the topic. It adds the topic if there are none.
 	OnlyRenews bool
 	AnyAccess  bool  // with OnlyRenews: also of those with another access
-	Copy       *Copy // nil: the partner uses the topic itself
+	Copy       *Copy // nil: the partner uses the topic itself, unless that would give it more history than it has of others
+	Itself     bool  // without Copy: also then
 }
 
 // Copy asks for a mirror in place of a topic.

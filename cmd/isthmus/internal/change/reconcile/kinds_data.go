@@ -106,6 +106,8 @@ func (x *role) remove(s *script) {
 type topicObject struct {
 	clusterfile.Topic
 	seen *mirrorpb.Answer // the source of a new mirror of Kafka
+
+	alteration *controlpb.AlterMirror // of a mirror that exists
 }
 
 func (x *topicObject) id() id { return id{topicKind, x.Name} }
@@ -120,9 +122,7 @@ func (x *topicObject) ties(world) ties {
 
 func (x *topicObject) complete(p *Plan, old object) error {
 	if x.Mirror != nil {
-		if old != nil || x.Mirror.Start != clusterfile.StartAtEnd { // it counts only for a new mirror
-			x.Mirror.Start = ""
-		}
+		x.completeStart(old)
 		return x.completeFilter(p, old)
 	}
 	if was, exists := old.(*topicObject); exists {

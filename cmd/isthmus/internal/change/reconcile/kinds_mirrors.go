@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
@@ -25,19 +24,21 @@ import (
 
 // knownMirrors is what a Cluster knows about mirrors beyond its objects.
 type knownMirrors struct {
-	byTopic map[string]*mirrorpb.Mirror // without the promoted ones
-	foreign map[string]string           // by source: a mirror in a share that the caller doesn't see
+	byTopic  map[string]*mirrorpb.Mirror // without the promoted ones
+	statuses map[string]*mirrorpb.Status // of those
+	foreign  map[string]string           // by source: a mirror in a share that the caller doesn't see
 
 	failedOver map[string]*mirrorpb.Mirror // by topic, while their sources are watched
 }
 
 func (x *Cluster) addMirrors() {
 	x.mirrors = knownMirrors{byTopic: map[string]*mirrorpb.Mirror{}, foreign: map[string]string{}, failedOver: map[string]*mirrorpb.Mirror{}}
+	x.mirrors.statuses = map[string]*mirrorpb.Status{}
 	for _, s := range x.Mirrors.GetMirrors() {
 		if m := s.GetMirror(); !x.sees(s.GetShare()) {
 			x.mirrors.foreign[mirroring.Name(m.GetSource())] = s.GetTopic()
 		} else if m.GetState() != mirrorpb.State_STATE_PROMOTED {
-			x.mirrors.byTopic[s.GetTopic()] = m
+			x.mirrors.byTopic[s.GetTopic()], x.mirrors.statuses[s.GetTopic()] = m, s
 		} else if m.GetFailedOver() {
 			x.mirrors.failedOver[s.GetTopic()] = m
 		}
@@ -109,6 +110,9 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 		return x.Faultf("mirror", "the mirror has stopped, and can't be changed: isthmus mirror describe %s", x.Name)
 	default:
 		c.lose(topics.LossOfMirror(x.Name, int64(was.Mirror.Retention), int64(x.Mirror.Retention)))
+		if err := x.checkOldRecords(p, c, was); err != nil {
+			return err
+		}
 		if why := reach.Widens(was.Mirror.Filter.Proto(), x.Mirror.Filter.Proto()); why != nil {
 			if c.Widens = why.Error(); !p.options.WidenFilters && !p.options.OnlyShow {
 				return x.Mirror.Faultf("filter", "the mirror would tell its readers more than now, because %w: take its filter from isthmus export, or allow that with --widen-filters", why)
@@ -129,6 +133,30 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 		return x.Mirror.Faultf("from", "the mirror is its own source, or there are more than %d mirrors in a row", mirroring.MaxChain)
 	}
 	return x.Mirror.Fault("from", p.need(id{topicKind, x.Mirror.From}))
+}
+
+// checkOldRecords plans what a change of a mirror's filter or start does to the records that it has.
+func (x *topicObject) checkOldRecords(p *Plan, c *Change, was *topicObject) error {
+	x.alteration = &controlpb.AlterMirror{Topic: x.Name, Settings: x.Mirror.Settings(), Was: was.Mirror.Settings()}
+	if x.start() < was.start() {
+		return x.Mirror.Faultf("start", "the mirror starts at %s, and an earlier start needs a new mirror: choose another name, or first run isthmus mirror delete %s",
+			was.Mirror.Start, x.Name)
+	} else if x.start() > was.start() {
+		x.alteration.Start, c.DeletesRecords = x.start(), true
+	}
+	old, err := mirrors.PlanOldRecords(p.cluster.mirrors.statuses[x.Name], x.alteration, false)
+	if err != nil || !old.Copied {
+		return x.Mirror.Fault("filter", err)
+	}
+	p.warn(x.Mirror.Faultf("filter", "%s", strings.Join(old.Sentences(), " ")))
+	if c.DeletesRecords = c.DeletesRecords || len(old.Losses) > 0; !old.ShowMore {
+		return nil
+	}
+	c.Widens = "its old records may show more when they are copied again"
+	if !p.options.WidenFilters && !p.options.OnlyShow && reach.Widens(was.Mirror.Filter.Proto(), x.Mirror.Filter.Proto()) == nil {
+		return x.Mirror.Faultf("filter", "the filter has been wider since some records were copied, so %s: allow that with --widen-filters", c.Widens)
+	}
+	return nil
 }
 
 // askSources has agents describe the topics at Kafka that get a mirror. The right view isn't enough for that.
@@ -162,7 +190,7 @@ func (p *Plan) askSources(ctx context.Context, o *cli.Operator) error {
 
 func (x *topicObject) putMirror(s *script) {
 	from := x.Mirror.Origin()
-	create := &controlpb.CreateMirror{Topic: x.Name, Share: x.Share, Kafka: from.GetKafka(), Source: from.GetTopic(), Settings: x.Mirror.Settings(), Seen: x.seen}
+	create := &controlpb.CreateMirror{Topic: x.Name, Share: x.Share, Kafka: from.GetKafka(), Source: from.GetTopic(), Settings: x.Mirror.Settings(), Seen: x.seen, Start: x.start()}
 	if partner, named := strings.CutPrefix(x.Name, from.GetTopic()+"-for-"); named && x.Mirror.Inside() { // as an export has it
 		create.ForPartner = partner != create.GetSettings().GetGroup() && s.hasGrantIn(partner, x.Share)
 	}
@@ -171,17 +199,11 @@ func (x *topicObject) putMirror(s *script) {
 	}
 	r := &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: create}}
 	if was, exists := s.base[x.id()].(*topicObject); exists {
-		r.Change = &controlpb.ChangeMirrorRequest_Alter{Alter: &controlpb.AlterMirror{Topic: x.Name, Settings: x.Mirror.Settings(), Was: was.Mirror.Settings()}}
+		alter := cmp.Or(x.alteration, &controlpb.AlterMirror{Topic: x.Name, Settings: x.Mirror.Settings(), Was: was.Mirror.Settings()})
+		r.Change = &controlpb.ChangeMirrorRequest_Alter{Alter: alter}
 	}
 	command := &controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Change: r, NewId: x.copyID()}}}
-	s.add(command, func(ctx context.Context, o *cli.Operator) (err error) {
-		if x.Mirror.Start == clusterfile.StartAtEnd {
-			if create.Starts, err = x.ends(ctx, o.Client); err != nil {
-				return fmt.Errorf("find where the mirror starts: %w", err)
-			}
-		}
-		return o.Client.ChangeMirror(ctx, r)
-	})
+	s.add(command, func(ctx context.Context, o *cli.Operator) error { return o.Client.ChangeMirror(ctx, r) })
 }
 
 // warnOfIdleMirrors warns of mirrors that lose a grant. They don't keep it, because access must end when a file says so.

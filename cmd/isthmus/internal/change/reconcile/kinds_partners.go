@@ -181,7 +181,7 @@ func (x *partnerTopic) complete(p *Plan, old object) error {
 		return x.Faultf("", "another entry describes the guest %s differently", x.group)
 	case x.account.ID != "" && p.isGuest(x.group):
 		return x.Faultf("", "%s is a guest, so it has no account: leave that out, or choose another name for the account's group", x.group)
-	case earlier != nil && earlier.Source != nil && (earlier.start == clusterfile.StartAtEnd) != (x.start == clusterfile.StartAtEnd):
+	case earlier != nil && earlier.Source != nil && cmp.Or(earlier.start, clusterfile.StartAtBeginning) != cmp.Or(x.start, clusterfile.StartAtBeginning):
 		return x.Faultf("start", "%s:%d gives this topic another start", earlier.Source.Path, earlier.Line(""))
 	case source != nil && source.Mirror.Inside() && !x.Mirror && x.access == grants.Fetch:
 		return x.Faultf("name", "this is a mirror of %s: name that topic with its filter, or give the mirror with an entry of grants", source.Mirror.From)
@@ -263,7 +263,9 @@ func (x *partnerTopic) isUnsettled(p *Plan) bool {
 	twoWays := slices.ContainsFunc(x.terms, func(t partners.Topic) bool { return !t.Ended && t.Grant.Topic != first.Grant.Topic })
 	otherAccount := x.account.ID != "" && x.account.ID != has.ID && (has.ID != "" || !p.partners.bound[x.group])
 	otherAgents := planner.LacksBinding(p.partners.view, x.group, p.partners.guests[x.group])
-	return showsMore || twoWays || otherAccount || otherAgents || p.partners.regranted[x.group] || p.labels.isChanging(x)
+	start := clusterfile.TimeOfStart(x.start)
+	otherStart := !start.IsZero() && first.IsCopy() && !start.Equal(first.Mirror.Start)
+	return showsMore || otherStart || twoWays || otherAccount || otherAgents || p.partners.regranted[x.group] || p.labels.isChanging(x)
 }
 
 // checkOwnMirrors refuses plain entries that give a partner's mirror another filter than its entry of partners does.

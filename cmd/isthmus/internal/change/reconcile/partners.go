@@ -215,13 +215,12 @@ func (p *Plan) wishFor(x *partnerTopic) (t planner.Topic, err error) {
 		t.Grant.Access, t.Grant.Until = x.access, x.Until.Time
 		return t, err
 	}
-	if t.Grant = x.grant(); !x.Mirror {
+	if t.Grant, t.Itself = x.grant(), !x.Omits("mirror"); !x.Mirror {
 		return t, nil
 	}
 	t.Copy = &planner.Copy{Group: x.MirrorGroup, Filter: x.Filter.Proto()}
-	name, _ := planner.MirrorFor(t.Grant, "")
-	if _, made := p.partners.view.Topic(name); x.start != "" && !(made && p.labels.isChanging(x)) { // an interrupted plan has given it its start
-		t.Copy.Start, err = mirrors.ParseStart(p.partners.planner.O, "start", x.start, nil)
+	if x.start != "" {
+		t.Copy.Start, err = mirrors.ParseStart(p.partners.planner.O, "start", x.start)
 	}
 	return t, err
 }

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -267,6 +268,16 @@ func (e partnersExport) entryOf(t partners.Terms, topics []*partnerTopic) cluste
 			each.Start = e.plain[id{topicKind, x.terms[0].Mirror.Topic}].(*topicObject).Mirror.Start
 		}
 		entry.Topics = append(entry.Topics, each)
+	}
+	if !slices.ContainsFunc(entry.Topics, func(t clusterfile.PartnerTopic) bool { return t.Start != "" }) {
+		return entry
+	}
+	for i, t := range entry.Topics { // or they would inherit a start
+		if t.Mirror != nil || len(t.Where)+len(t.Keep)+len(t.Hash) > 0 {
+			entry.Topics[i].Start = cmp.Or(t.Start, clusterfile.StartAtBeginning)
+		} else if t.Name != "" {
+			entry.Topics[i].Mirror = new(false)
+		}
 	}
 	return entry
 }

@@ -7,43 +7,44 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ends returns the end of each partition of a new mirror's source, which the same plan may have created.
-func (x *topicObject) ends(ctx context.Context, c *client.Client) (ends []int64, _ error) {
-	if !x.Mirror.Inside() {
-		for _, t := range x.seen.GetTopics() {
-			for _, p := range t.GetPartitions() {
-				ends = append(ends, p.GetEnd())
-			}
-		}
-		return ends, nil
+// completeStart leaves a mirror its start unless the entry names a time, because "end" counts only when the mirror is created.
+func (x *topicObject) completeStart(old object) {
+	switch {
+	case !clusterfile.TimeOfStart(x.Mirror.Start).IsZero():
+	case isMirror(old):
+		x.Mirror.Start = old.(*topicObject).Mirror.Start
+	case x.Mirror.Start == clusterfile.StartAtBeginning:
+		x.Mirror.Start = ""
 	}
-	found, err := c.Topics(ctx, topic.Query{Names: []string{x.Mirror.From}})
-	if err != nil {
-		return nil, err
-	}
-	if found[0].Code != 0 {
-		return nil, fmt.Errorf("topic %s is gone", x.Mirror.From)
-	}
-	all, err := mirrors.Offsets(ctx, c, segment.TimestampLatest, found[0].Topic)
-	return all[x.Mirror.From], err
 }
 
-// ExportStarts gives start: end to the mirrors of an export that lack the oldest records of their sources. Otherwise a mirror that is made
-// again from the file would reveal them.
+// start returns the mirror's start as the control plane takes it.
+func (x *topicObject) start() int64 {
+	if at := clusterfile.TimeOfStart(x.Mirror.Start); !at.IsZero() {
+		return at.UnixMilli()
+	} else if x.Mirror.Start == clusterfile.StartAtEnd {
+		return mirroring.StartNow
+	}
+	return 0
+}
+
+// ExportStarts gives start: end to the mirrors of an export that have no start, but lack the oldest records of their sources. Otherwise a
+// mirror that is made again from the file would reveal them.
 func (x *Cluster) ExportStarts(ctx context.Context, c *client.Client, f *clusterfile.File) error {
-	entries := those(f.Topics, func(t clusterfile.Topic) bool { return t.Mirror != nil })
+	entries := those(f.Topics, func(t clusterfile.Topic) bool { return t.Mirror != nil && t.Mirror.Start == "" })
 	var copies []topic.Topic
 	for _, t := range entries {
 		copies = append(copies, x.topics[t.Name])
 	}
-	starts, err := mirrors.Offsets(ctx, c, segment.TimestampEarliest, copies...)
+	starts, err := logStarts(ctx, c, copies)
 	if err != nil {
 		return fmt.Errorf("find where the mirrors start: %w", err)
 	}
@@ -76,7 +77,7 @@ func (x *Cluster) startsOfSources(ctx context.Context, c *client.Client, entries
 			inside[source.Name] = source
 		}
 	}
-	all, err := mirrors.Offsets(ctx, c, segment.TimestampEarliest, slices.Collect(maps.Values(inside))...)
+	all, err := logStarts(ctx, c, slices.Collect(maps.Values(inside)))
 	if err != nil {
 		return nil, err
 	}
@@ -94,4 +95,28 @@ func (x *Cluster) startsOfSources(ctx context.Context, c *client.Client, entries
 		}
 	}
 	return all, nil
+}
+
+// logStarts returns, by topic, the earliest offset of each partition.
+func logStarts(ctx context.Context, c *client.Client, topics []topic.Topic) (map[string][]int64, error) {
+	var queries []segment.OffsetQuery
+	var names []string
+	for _, t := range topics {
+		for i := range t.Partitions {
+			queries = append(queries, segment.OffsetQuery{Partition: topic.Partition{Topic: t.ID, Index: i}, Timestamp: segment.TimestampEarliest})
+			names = append(names, t.Name)
+		}
+	}
+	all := map[string][]int64{}
+	if len(queries) == 0 {
+		return all, nil
+	}
+	found, err := c.ListOffsets(ctx, queries)
+	for i, f := range found {
+		if f.Code != 0 {
+			return nil, cli.Refused(fmt.Sprintf("partition %d of %s", queries[i].Partition.Index, names[i]), f.Code, nil)
+		}
+		all[names[i]] = append(all[names[i]], int64(f.Offset))
+	}
+	return all, err
 }

@@ -168,8 +168,7 @@ func (m Mirror) NothingPassed() string {
 	if c.Failed+c.Lacking == 0 {
 		check = "that the values have the filter's --format"
 	}
-	// mirror alter is no remedy: its filter never sees the records that this one has withheld.
-	remedy := "To copy these records with another filter, delete the mirror and create it again"
+	remedy := "Then correct it with isthmus mirror alter, which copies these records again"
 	if group := m.Partner(); group != "" {
 		remedy = "Then correct the filter in this command: " + m.Invite(group, m.Filter)
 	}

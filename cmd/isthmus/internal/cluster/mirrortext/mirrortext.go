@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // States of a mirror.
@@ -38,6 +39,8 @@ type Mirror struct {
 	Paused      bool      `json:"paused,omitempty"` // it was made for a partner, and nobody may read it now
 	Created     time.Time `json:"created,omitzero"`
 	Ended       time.Time `json:"ended,omitzero"`
+	Start       time.Time `json:"start,omitzero"`         // it has no records from before the first one of this time
+	CopiesAgain bool      `json:"copies_again,omitempty"` // readers wait for some of its old records
 	FreshnessMs int64     `json:"freshness_ms,omitempty"`
 	RetentionMs int64     `json:"retention_ms,omitempty"`
 	Filter      *Filter   `json:"filter,omitempty"` // nil: everything passes
@@ -68,6 +71,7 @@ type Mirror struct {
 	Leaks            []string `json:"-"`                            // those of FilterWarnings that the command has found, and not the leader
 	SchemaProblem    string   `json:"schema_problem,omitempty"`     // why readers can't decode some records
 
+	Losses        []string    `json:"-"` // the tables and mirrors that a narrower filter would take records from for good
 	Readers       []string    `json:"readers,omitempty"`
 	BucketReaders []string    `json:"-"` // the readers that have no grant for the mirror itself
 	Partitions    []Partition `json:"partitions,omitempty"`
@@ -96,14 +100,14 @@ func Of(s *mirrorpb.Status) Mirror {
 		Topic: s.GetTopic(), Share: s.GetShare(), Source: mirroring.Name(pb.GetSource()), SourceShare: pb.GetSource().GetShare(),
 		Group: pb.GetSettings().GetGroup(), FreshnessMs: pb.GetSettings().GetFreshnessMs(), RetentionMs: pb.GetSettings().GetRetentionMs(),
 		State: strings.ToLower(strings.TrimPrefix(pb.GetState().String(), "STATE_")), Reason: pb.GetReason(), Fault: s.GetFault(),
-		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()),
+		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()), Start: timeOf(pb.GetStart()), CopiesAgain: s.GetCopiesAgain(),
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
 		Paused: s.GetPaused(), Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
 		Filter: FilterOf(pb.GetSettings().GetFilter()).WithOlder(s.GetOlder()), Unreadable: s.GetMisfits(), SchemaProblem: s.GetSchemaProblem(),
 		Counts: countsOf(s.GetCounts()), WithholdsDeletes: s.GetWithholdsDeletes(), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
 		FailedOver: pb.GetFailedOver(), AnsweredMsAgo: s.AnsweredMsAgo, WidestGap: s.GetWidestGap(), BeyondGap: s.GetBeyondGap(),
-		SourceMoves: s.GetSourceMoves(), MissingSchemas: s.GetMissingSchemas(),
+		Losses: s.GetRecopy().GetLosses(), SourceMoves: s.GetSourceMoves(), MissingSchemas: s.GetMissingSchemas(),
 	}
 	for _, x := range s.GetPartitions() {
 		at := x.GetPosition()
@@ -186,11 +190,15 @@ func (m Mirror) Progress() string {
 		return "waits for an agent's report"
 	case m.unseen():
 		return "no agent has seen its source for " + Seconds(m.SeenMsAgo)
-	case m.Behind <= 0:
+	case m.Behind <= 0 && !m.CopiesAgain:
 		return "caught up"
 	}
-	percent := min(99, int(100*float64(m.Copied)/(float64(m.Copied)+float64(m.Behind))))
-	text := fmt.Sprintf("%d%% copied, %s to go", percent, words.CountOf(m.Behind, "offset"))
+	percent := min(99, int(100*float64(m.Copied)/max(float64(m.Copied)+float64(m.Behind), 1)))
+	copied := "copied"
+	if m.CopiesAgain {
+		copied = "copied again"
+	}
+	text := fmt.Sprintf("%d%% %s, %s to go", percent, copied, words.CountOf(m.Behind, "offset"))
 	if m.TimeLeftMs > 0 {
 		text += fmt.Sprintf(", about %v left", time.Duration((m.TimeLeftMs+999)/1000)*time.Second)
 	}
@@ -206,6 +214,17 @@ func (m Mirror) afterReturn() string {
 		text += "; the gap was too small"
 	}
 	return text
+}
+
+// Since says from when a mirror has records, to follow a description of them. It is empty if the mirror has all.
+func (m Mirror) Since() string {
+	switch {
+	case m.Start.IsZero():
+		return ""
+	case m.Start.Equal(m.Start.Truncate(units.Day)):
+		return "; from " + words.ShortDay(m.Start) + " on"
+	}
+	return "; from " + words.Minute(m.Start) + " on"
 }
 
 // Stage is the state for people, who must tell a failover from a promotion.

@@ -46,9 +46,9 @@ func (x Topic) Gets() string {
 	case x.Mirror == nil:
 		return "everything"
 	case x.Mirror.Filter == nil && x.IsCopy():
-		return "everything, in a copy"
+		return "everything, in a copy" + x.Mirror.Since()
 	}
-	return x.Mirror.Filter.Short()
+	return x.Mirror.Filter.Short() + x.Mirror.Since()
 }
 
 // Until returns the end of an access for a sentence, such as "until 2 Apr 2027".

@@ -279,7 +279,7 @@ func printAccess(o *cli.Operator, r accessReport) error {
 	}
 	var mirrors, others [][]any
 	for _, m := range r.Mirrors {
-		mirrors = append(mirrors, []any{m.Topic, m.Share, m.State, words.List(m.Readers), m.Filter})
+		mirrors = append(mirrors, []any{m.Topic, m.Share, m.State, words.List(m.Readers), m.Filter.String() + m.Since()})
 	}
 	for _, w := range r.indirect() {
 		if !w.Mirrored {

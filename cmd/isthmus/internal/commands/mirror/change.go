@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -23,28 +24,38 @@ func newAlter() *cobra.Command {
 		Long: `alter changes mirrors. A * in a name matches anything. Another group gets the grants and bucket roles that it lacks, and continues
 where the first has stopped. Partitions and other configs follow the source.
 
-Each of --where, --keep and --hash replaces that list of the filter, and the others stay. A new filter applies from now on. If it tells
-readers more than the old one, alter asks, and a script needs --yes. Before a shorter retention or --trim, alter says how many records
-it deletes, and asks on a terminal.
+Each of --where, --keep and --hash replaces that list of the filter, and the others stay. A filter that hides anything, or changes hashes,
+applies to the old records too: the mirror copies its source again, at the same offsets. A wider one applies from now on, unless you
+give --history, or no record has passed yet.
+
+If readers could learn more than before, alter asks, and a script needs --yes. Before a shorter retention or --trim, alter says how many
+records it deletes, and asks on a terminal.
 
 --drop removes fields from those that pass now. Like --keep-rest, it replaces each * by the fields that the source has today.`,
 		Example: `  isthmus mirror alter copy --freshness 10s --retention 1d
   isthmus mirror alter 'orders*' --group export
-  isthmus mirror alter orders-acme --keep id,total --trim`,
+  isthmus mirror alter orders-acme --keep id
+  isthmus mirror alter orders-acme --keep id,total --history`,
 	}
-	s, trim := addSettings(cmd), false
+	s := addSettings(cmd)
+	var trim, history, deleteRecords bool
 	refilter := mirrors.Refilter{Flags: s.filter}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.BoolVar(&refilter.Remove, "remove-filter", false, "let everything pass; with --where, --keep or --hash, these are the whole new filter")
 		f.BoolVar(&refilter.NewSecret, "new-secret", false, "hash with the secret that the agents have now, which changes all hashes")
 		f.BoolVar(&trim, "trim", false, "delete all records that the mirror has so far; they are not copied again")
+		f.BoolVar(&history, "history", false, "copy the old records again with the filter, even if they then show more")
+		f.BoolVar(&deleteRecords, "delete-records", false, "in a script: let copying again delete a table's rows that the source no longer has")
 	})
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if err := s.check(cmd); err != nil {
 			return err
 		}
 		refilter.DryRun = s.dry.on
-		concernsFilter := refilter.Asked() || trim || s.dry.on
+		concernsFilter := refilter.Asked() || trim || history || s.dry.on
+		if trim && history {
+			return usage.Error{Err: errors.New("--trim deletes the old records, and --history copies them again: choose one")}
+		}
 		if s.group == "" && s.freshness == 0 && !cmd.Flags().Changed("retention") && !concernsFilter {
 			return usage.Error{Err: errors.New("nothing to change: give --group, --freshness, --retention, --where, --keep, --hash or --drop")}
 		}
@@ -63,20 +74,24 @@ it deletes, and asks on a terminal.
 				return err
 			}
 		}
-		var wider []string
+		var needs consents
 		if concernsFilter || s.group != "" { // another group needs the same secret
 			plan, err := mirrors.PrepareFilters(ctx, o, all, changes, refilter)
 			if err != nil {
-				return adviseOnCompaction(o, err, all, changes)
+				return err
 			}
-			wider = tellFilters(o, changes)
+			if needs, err = tellFilters(o, all, changes, history); err != nil {
+				return err
+			}
 			if s.dry.on {
 				return s.dry.run(o, plan)
 			}
 			plan.Note(o)
-			noteSkippedHistory(o, all, changes)
 		}
-		if err := confirmChanges(ctx, o, s.cloud.Yes, wider, changes); err != nil {
+		if len(needs.losses) > 0 && !deleteRecords && (s.cloud.Yes || !o.CanAsk()) {
+			return fmt.Errorf("nothing was changed: %s would lose records that can't be copied again. If that is meant, add --delete-records", strings.Join(needs.losses, ", "))
+		}
+		if err := confirmChanges(ctx, o, s.cloud.Yes, needs, changes); err != nil {
 			return err
 		}
 		var made mirrors.Made
@@ -88,7 +103,7 @@ it deletes, and asks on a terminal.
 		for i, m := range all {
 			change, was := changes[i], changes[i].GetWas()
 			if err := mirrors.Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: change}}); err != nil {
-				return adviseOnCompaction(o, fmt.Errorf("alter mirror %s: %w", m.GetTopic(), err), all, changes)
+				return fmt.Errorf("alter mirror %s: %w", m.GetTopic(), err)
 			}
 			fmt.Fprintf(s.cloud.Talk(o), "altered mirror %s\n", m.GetTopic())
 			if s.group != "" && s.group != was.GetGroup() {
@@ -96,21 +111,23 @@ it deletes, and asks on a terminal.
 				noteRegistry(o, m, s.group)
 			}
 		}
-		if trim {
+		if trim || len(needs.copied) > 0 {
 			mirrors.AwaitAgents(o)
 		}
 		shown, err := readAgain(o, args)
 		if err != nil {
 			return fmt.Errorf("the mirrors are altered, but can't be read again: %w", err)
 		}
-		if concernsFilter {
-			noteOlder(o, shown)
+		for _, m := range shown {
+			if m.CopiesAgain {
+				o.Note("%s is being copied again (isthmus mirror describe %[1]s --wait 1h shows how far it is)", m.Topic)
+			}
 		}
 		return o.Print(map[string]any{"mirrors": shown, "created": made}, "", nil)
 	})
 }
 
-// readAgain returns altered mirrors. Only the control plane knows whether they still have records of an earlier filter.
+// readAgain returns altered mirrors. Only the control plane knows how far they have been copied again.
 func readAgain(o *cli.Operator, names []string) ([]mirrortext.Mirror, error) {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // questions have come in between
 	defer cancel()

@@ -8,34 +8,56 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
-// tellFilters says what becomes of the filters, and returns the mirrors whose readers may then learn more.
-func tellFilters(o *cli.Operator, changes []*controlpb.AlterMirror) (wider []string) {
-	for _, c := range changes {
+// consents lists the mirrors whose changes need a yes.
+type consents struct {
+	wider  []string // readers may learn more
+	copied []string // again
+	losses []string // tables and mirrors that lose records for good
+}
+
+// tellFilters says what becomes of the filters and of the old records, and completes the changes for that.
+func tellFilters(o *cli.Operator, all []*mirrorpb.Status, changes []*controlpb.AlterMirror, history bool) (needs consents, _ error) {
+	for i, c := range changes {
 		was, next := c.GetWas().GetFilter(), c.GetSettings().GetFilter()
-		if proto.Equal(was, next) {
+		old, err := mirrors.PlanOldRecords(all[i], c, history)
+		if err != nil {
+			return needs, err
+		}
+		switch {
+		case !proto.Equal(was, next):
+			fmt.Fprintf(o.Err, "\n  The filter of %s\n    was      %s\n    will be  %s\n", c.GetTopic(), inFull(was), inFull(next))
+		case old.Copied:
+			fmt.Fprintf(o.Err, "\n  The filter of %s\n    stays  %s\n", c.GetTopic(), inFull(was))
+		default:
 			continue
 		}
-		fmt.Fprintf(o.Err, "\n  The filter of %s\n    was      %s\n    will be  %s\n", c.GetTopic(), inFull(was), inFull(next))
-		if why := reach.Widens(was, next); why != nil {
-			wider = append(wider, c.GetTopic())
+		_, why := filter.Compare(was, next)
+		if why != nil {
 			fmt.Fprintf(o.Err, "  The new one is wider: %s.\n", printable.Line(why.Error()))
 		}
-		if c.GetTrim() {
-			fmt.Fprint(o.Err, "  It applies from now on.\n  --trim deletes all records that the mirror has so far.\n\n")
-		} else {
-			fmt.Fprint(o.Err, "  It applies from now on.\n  What the old one let through stays, unless you add --trim.\n\n")
+		if why != nil || old.ShowMore {
+			needs.wider = append(needs.wider, c.GetTopic())
 		}
+		if needs.losses = append(needs.losses, old.Losses...); old.Copied {
+			needs.copied = append(needs.copied, c.GetTopic())
+		}
+		sentences := old.Sentences()
+		if c.GetTrim() {
+			sentences = []string{"It applies from now on.", "--trim deletes all records that the mirror has so far."}
+		}
+		fmt.Fprintf(o.Err, "  %s\n\n", strings.Join(sentences, "\n  "))
 	}
-	return wider
+	return needs, nil
 }
 
 func inFull(f *mirrorpb.Filter) string {
@@ -50,13 +72,19 @@ func inFull(f *mirrorpb.Filter) string {
 }
 
 // confirmChanges takes no silence for a yes to a wider filter, because what readers have got can't be taken back.
-func confirmChanges(ctx context.Context, o *cli.Operator, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
+func confirmChanges(ctx context.Context, o *cli.Operator, yes bool, needs consents, changes []*controlpb.AlterMirror) error {
 	var what, trimmed, shortened []string
-	if len(wider) > 0 {
+	if len(needs.wider) > 0 {
 		if !yes && !o.CanAsk() {
-			return errors.New("nothing was changed: a wider filter needs a yes (in a script, give --yes)")
+			return errors.New("nothing was changed: a wider filter needs a yes, also for the old records (in a script, give --yes)")
 		}
-		what = append(what, "widen the filter of "+strings.Join(wider, ", "))
+		what = append(what, "widen the filter of "+strings.Join(needs.wider, ", "))
+	}
+	if len(needs.copied) > 0 {
+		what = append(what, "copy "+strings.Join(needs.copied, ", ")+" again")
+	}
+	if len(needs.losses) > 0 {
+		what = append(what, "delete records of "+strings.Join(needs.losses, ", "))
 	}
 	var losses []*topics.Loss
 	for _, c := range changes {

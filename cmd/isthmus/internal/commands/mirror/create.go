@@ -44,8 +44,8 @@ that the filter can't evaluate is withheld. --dry-run shows recent records befor
 --drop keeps all fields but some, and --keep-rest keeps those that aren't hashed. Both become a list of the fields that the source has
 today, from its schema or else from its newest records at --brokers.
 
-A mirror gets all records that its source still has, unless --start names the end or a time. A time is looked up at --brokers, as by
-isthmus consume --from. --retention counts from the copy, so it doesn't keep old records from readers.
+A mirror gets all records that its source still has, unless --start names the end or a time. --retention counts from the copy, so it
+doesn't keep old records from readers.
 
 It lists what is missing, asks on a terminal, and creates it. You can run it again. It creates roles at the bucket with this machine's
 cloud credentials or, with --print, prints commands or Terraform. It exits with 1 if the bucket refuses the agents that copy. A new role
@@ -65,9 +65,8 @@ It needs admin rights, or ownership of both shares. For Kafka, an owner must be 
 	f.StringVar(&order.Share.Bucket, "bucket", "", "URL of the bucket of a new share (default: the source's, or for Kafka that of the share default)")
 	f.StringVar(&order.Share.Region, "region", "", "region of --bucket")
 	f.StringVar(&order.JobsGroup, "jobs-group", "", "group whose agents with the role jobs maintain the share (default: those with a grant for all shares)")
-	f.StringVar(&start, "start", "beginning", "first record to copy: beginning, end, a time, or a duration ago; a time needs --brokers")
+	f.StringVar(&start, "start", "beginning", "first record to copy: beginning, end, a time, or a duration ago")
 	f.StringVar(&order.NewTopics.Choice, "new-topics", mirrortext.ReportNew, "for later topics that match a pattern at Kafka: report, mirror or ignore")
-	f.Lookup("brokers").Usage = strings.Replace(f.Lookup("brokers").Usage, "--dry-run", "a time in --start, --dry-run", 1)
 	units.DurationVar(f, &wait, "wait", 10*time.Second, "how long to show progress at most; copying goes on afterwards")
 	f.Lookup("group").Usage += " (default: the only one)"
 	f.Lookup("freshness").Usage += fmt.Sprintf(" (default %v)", mirroring.DefaultFreshness)
@@ -85,8 +84,10 @@ It needs admin rights, or ownership of both shares. For Kafka, an owner must be 
 		if order.Settings.Filter, err = s.filter.Over(nil); err != nil {
 			return err
 		}
-		if order.Start, err = mirrors.ParseStart(o, "start", start, s.dry.brokers); err != nil {
-			return err
+		if f.Changed("start") {
+			if order.Start, err = mirrors.ParseStart(o, "start", start); err != nil {
+				return err
+			}
 		}
 		if order.DryRun = s.dry.on; order.Share.Name == "" && len(order.From) > 0 && !order.DryRun {
 			return usage.Error{Err: errors.New("--share is missing: name the share for the mirror, which may be new, such as for-acme")}

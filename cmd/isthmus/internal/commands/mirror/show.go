@@ -106,6 +106,9 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 		}
 		rows = append(rows, [][]any{{"group", m.Group}, {"freshness", time.Duration(m.FreshnessMs) * time.Millisecond}, {"retention", retention}, {"readers", words.List(m.Readers)}}...)
 	}
+	if !m.Start.IsZero() {
+		rows = append(rows, []any{"start", "the source's first record from " + m.Start.Format(time.RFC3339) + " or later"})
+	}
 	if f := m.Filter; f != nil {
 		rows = append(rows, [][]any{{"gets", f}, {"format", words.OrDash(f.Format)}}...)
 		if f.SecretFingerprint != "" {
