@@ -152,7 +152,7 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 		return nil
 	}
 	if err == nil {
-		r.conclude()
+		r.conclude(!r.Follow && r.noteStops(ctx))
 	}
 	return err
 }
@@ -212,8 +212,8 @@ func (r *reading) render(ctx context.Context, dst []byte, p *kgo.FetchPartition,
 	return r.print(dst, p, shown), true
 }
 
-// conclude prints the result of a search, or why nothing was printed.
-func (r *reading) conclude() {
+// conclude prints the result of a search, or why nothing was printed. stopped means that a topic gets no more records.
+func (r *reading) conclude(stopped bool) {
 	topics := "topic " + r.Topics[0]
 	if len(r.Topics) > 1 {
 		topics = "topics " + strings.Join(r.Topics, ", ")
@@ -231,6 +231,7 @@ func (r *reading) conclude() {
 	case r.printed > 0 || r.Follow:
 	case r.unused:
 		fmt.Fprintf(r.Notes, "other members of consumer group %s read all partitions\n", r.Group)
+	case stopped && (start == end || r.Group != ""): // --follow wouldn't help
 	case start == end && end > 0:
 		fmt.Fprintf(r.Notes, "no records in %s: all were deleted (--follow waits for new ones)\n", topics)
 	case start == end:
@@ -292,7 +293,7 @@ func (r *pass) run(ctx context.Context) error {
 		idle, cancel := context.WithTimeout(ctx, timeout)
 		fetches := r.client.PollRecords(idle, 10_000)
 		cancel()
-		err := r.take(fetches)
+		err := r.take(ctx, fetches)
 		r.client.AllowRebalance()
 		switch {
 		case err != nil:
@@ -314,11 +315,15 @@ func (r *pass) run(ctx context.Context) error {
 }
 
 // take handles records, and marks them for the next commit only after they are printed.
-func (r *pass) take(fetches kgo.Fetches) error {
+func (r *pass) take(ctx context.Context, fetches kgo.Fetches) error {
 	var fault error
-	fetches.EachError(func(topic string, partition int32, err error) {
-		if fault == nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
-			fault = fetchFault(topic, partition, err)
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		switch {
+		case p.Err == nil, errors.Is(p.Err, context.DeadlineExceeded), errors.Is(p.Err, context.Canceled):
+		case r.reachedStop(ctx, &p):
+			r.part.stop(p.Topic, p.Partition, p.HighWatermark)
+		case fault == nil:
+			fault = fetchFault(p.Topic, p.Partition, p.Err)
 		}
 	})
 	if fault != nil {
@@ -354,6 +359,9 @@ func (r *pass) take(fetches kgo.Fetches) error {
 	}
 	if r.Group != "" {
 		r.client.MarkCommitRecords(marked...)
+	}
+	if r.follow {
+		return r.part.stopped()
 	}
 	return nil
 }

@@ -43,6 +43,7 @@ type partition struct {
 	next       int64 // offset of the next record; unknown while its committed offset is looked up
 	until      int64 // reading ends before this offset; endless if it doesn't end
 	mine       bool  // this process reads the partition
+	stopped    bool  // it is read to the end of a mirror that has stopped
 }
 
 const (
@@ -197,7 +198,7 @@ func (l *log) skipGaps(ctx context.Context, client *brokers.Client, committed bo
 	}
 	for _, p := range behind {
 		next, err := p.afterGap(ctx, client, committed)
-		if err != nil {
+		if err != nil && !errors.Is(err, errStopped) { // the consuming client gets that too
 			return fmt.Errorf("read %s/%d: %w", p.topic, p.index, err)
 		}
 		l.mu.Lock()
@@ -271,6 +272,8 @@ func (p partition) afterGap(ctx context.Context, client *brokers.Client, committ
 		case errors.Is(found.Err, kerr.NotLeaderForPartition) && !redirected:
 			redirected = true // an agent says that once after its group has changed, and then serves the partition
 			continue
+		case atStop(&found):
+			return next, errStopped
 		case found.Err != nil:
 			return next, unreadable{found.Err, p.partitionID}
 		case len(found.Records) > 0:

@@ -385,10 +385,7 @@ func TestTopicCommandsExplain(t *testing.T) {
 		refusal(t, 1, []string{"topic", "alter", "stream", "--config", config, "--control", l.controlAddr()}, want)
 	}
 	refusal(t, 2, []string{"topic", "alter", "stream", "--config", "partitions=3", "--control", l.controlAddr()}, "--partitions 3")
-	for name, bound := range map[string]bool{"table": true, "stream": false} {
-		code, stdout, stderr := command(t, "topic", "describe", name, "--control", l.controlAddr())
-		if code != 0 || strings.Contains(stdout, "RECORDS AT MOST") != bound || strings.Contains(stderr, "isthmus consume "+name) != bound {
-			t.Errorf("describe %s: exit code %d\n%s%s", name, code, stdout, stderr)
-		}
+	if code, stdout, stderr := command(t, "topic", "describe", "table", "--control", l.controlAddr()); code != 0 || !strings.Contains(stdout, "RECORDS\n") {
+		t.Errorf("describe: exit code %d\n%s%s", code, stdout, stderr)
 	}
 }

@@ -177,11 +177,24 @@ func (r *Report) holdsBack(groups []Group, readers []ConsumerGroup, names ...str
 		all, explained = append(all, d.Remark), append(explained, d.Mirrors...)
 	}
 	for _, m := range part.Mirrors {
-		if x := standstill(m); x.Text != "" && !slices.Contains(explained, m.Topic) {
+		if x := standstill(r.stoppedBefore(m)); x.Text != "" && !slices.Contains(explained, m.Topic) {
 			all = append(all, x)
 		}
 	}
 	return append(all, r.unknownTransactions()...)
+}
+
+// stoppedBefore returns the mirror that has stopped on the way to m, or else m.
+func (r *Report) stoppedBefore(m mirrortext.Mirror) mirrortext.Mirror {
+	for at := &m; at != nil && at.State != mirrortext.Promoted; at, _ = mirrortext.Around(r.Mirrors, at.Source) {
+		if at.State == mirrortext.Stopped {
+			return *at
+		}
+		if at.SourceShare == "" { // its source is at Kafka, or hidden
+			break
+		}
+	}
+	return m
 }
 
 // standstill says why a mirror gets no records. The text is empty if it does.
@@ -189,7 +202,7 @@ func standstill(m mirrortext.Mirror) Remark {
 	x := Remark{Mark: MarkCaution, Step: Step{Command: "isthmus mirror describe " + argument(m.Topic)}}
 	switch cause := cmp.Or(m.Fault, m.Delay); {
 	case m.State == mirrortext.Stopped:
-		x.Text = fmt.Sprintf("The copy %s gets no more records: %s.", m.Topic, m.Reason)
+		x.Text = fmt.Sprintf("The copy %s gets no more records: %s. At the end, readers get TOPIC_AUTHORIZATION_FAILED.", m.Topic, m.Reason)
 	case m.State == mirrortext.Following && cause != "":
 		x.Text = fmt.Sprintf("The copy %s doesn't advance: %s.", m.Topic, cause)
 	case m.NothingPassed() != "":

@@ -175,7 +175,9 @@ func TestAMirrorThatGetsNothingHoldsItsReadersBack(t *testing.T) {
 		"": func(*mirrortext.Mirror) {},
 		"! No record has passed the filter of orders-for-acme so far.": func(m *mirrortext.Mirror) { m.Counts = &mirrortext.Counts{Failed: 3} },
 		"! The copy orders-for-acme doesn't advance: no room.":         func(m *mirrortext.Mirror) { m.Fault = "no room" },
-		"! The copy orders-for-acme gets no more records: gone.":       func(m *mirrortext.Mirror) { m.State, m.Reason = mirrortext.Stopped, "gone" },
+		"! The copy orders-for-acme gets no more records: gone. At the end, readers get TOPIC_AUTHORIZATION_FAILED.": func(m *mirrortext.Mirror) {
+			m.State, m.Reason = mirrortext.Stopped, "gone"
+		},
 	} {
 		s := newShop("acme", "other")
 		change(&s.mirrors[0])

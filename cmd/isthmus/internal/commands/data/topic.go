@@ -121,13 +121,14 @@ type partitionState struct {
 	Partition int32        `json:"partition"`
 	LogStart  topic.Offset `json:"log_start"`
 	LogEnd    topic.Offset `json:"log_end"`
+	Records   *int64       `json:"records,omitempty"` // nil: they weren't counted
 }
 
 func newTopicDescribe() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "describe NAME", Short: "Show a topic's configs and the offsets of its partitions", Args: cobra.ExactArgs(1),
-		Long: `describe shows a topic's share, the configs that differ from their defaults, and the offsets of each partition. RECORDS is the number of
-offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each one uses an offset for its end marker.
+		Long: `describe shows a topic's share, the configs that differ from their defaults, and the offsets of each partition. RECORDS doesn't count
+gaps and the ends of transactions. It counts the records of aborted transactions until they are compacted.
 
 With --copies it shows instead which copies may still hold removed records, until when, and the step that erases them: the topic's objects,
 its mirrors, their tables and the tables' snapshots. See docs/use/topics.md#erase-records.`,
@@ -174,9 +175,18 @@ its mirrors, their tables and the tables' snapshots. See docs/use/topics.md#eras
 		if err != nil {
 			return err
 		}
+		counts, err := o.Client.CountRecords(ctx, t.Name)
+		if err != nil {
+			return err
+		}
 		rows := make([][]any, len(states))
 		for i, p := range states {
-			rows[i] = []any{p.Partition, p.LogStart, p.LogEnd, p.LogEnd - p.LogStart}
+			records := int64(p.LogEnd - p.LogStart)
+			if i < len(counts) {
+				records = min(records, counts[i]) // more may have arrived meanwhile
+				states[i].Records = &records
+			}
+			rows[i] = []any{p.Partition, p.LogStart, p.LogEnd, records}
 		}
 		if !o.JSON {
 			fmt.Fprintf(o.Out, "topic  %s\nid     %s\nshare  %s\n", t.Name, t.ID, t.Share)
@@ -191,13 +201,13 @@ its mirrors, their tables and the tables' snapshots. See docs/use/topics.md#eras
 			}
 		}
 		heading := "PARTITION\tLOG START\tLOG END\tRECORDS"
-		if o.JSON || !strings.Contains(t.Overrides["cleanup.policy"], "compact") {
+		if o.JSON || len(counts) >= len(states) {
 			return o.Print(data, heading, rows)
 		}
 		if err := o.Print(data, heading+" AT MOST", rows); err != nil {
 			return err
 		}
-		o.Note("compaction removes records and keeps their offsets. This counts the records: isthmus consume %s --output json | wc -l", t.Name)
+		o.Note("some offsets may have no record. This counts the records: isthmus consume %s --output json | wc -l", t.Name)
 		return nil
 	})
 }
