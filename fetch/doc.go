@@ -4,7 +4,7 @@
 // # Guarantees
 //
 //   - A response has whole batches in order, starting with the first that ends after the fetch offset. It skips only
-//     offsets whose records were removed. Records are never null.
+//     offsets whose records were removed. Records are never null. Only a partition without records gets a marker for a gap.
 //   - "Out of range" and "unknown" follow a confirmed read that started after the request arrived (I9). The high
 //     watermark may lag, but it never goes back, and isn't reported before the first confirmed read.
 //   - If an object is missing, the agent asks the control plane for the location again before it reports an error (I7).
