@@ -71,7 +71,7 @@ func TestClientsReadGapsUntilAStop(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	source, c := startClusterOf(t, 1, "file://"+filepath.Join(dir, "source")), startClusterOf(t, 1, "file://"+filepath.Join(dir, "own"))
-	file := properties(t, filepath.Join(dir, "prod.yaml"), "kafka: {brokers: ['"+source.analytics[0].kafka+"']}")
+	file := properties(t, filepath.Join(dir, "prod.yaml"), "kafka: {brokers: ['"+source.analytics[0].kafka+"'], topics: [orders]}")
 	ready(t, "agent", c.startAgent("export", "mirror", "--source", "prod="+file).http)
 	source.isthmus("topic", "create", "orders", "--partitions", "1")
 	c.isthmus("mirror", "create", "first", "--from", "prod/orders", "--share", "first", "--group", "export", "--freshness", "100ms", "--yes")
