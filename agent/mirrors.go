@@ -19,10 +19,12 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 	if c.onlyMirrors() {
 		config.Memory *= 2
 	}
+	config.KeyMemory = config.Memory
 	schemas := a.filterSchemas()
 	role, err := mirror.New(config, mirror.Deps{
 		ClusterID: a.grant.ClusterID, Sources: a.sources, Owns: a.group.Mirrors, Read: a.fetcher.Read, Write: a.producer.Mirror,
 		OffsetSince: a.fetcher.OffsetSince, ForgetLocations: a.fetcher.Withdraw,
+		Plan: a.client.PlanOwnMirror, Get: a.stores.getMirrored,
 		Poll: a.client.PollMirrors, Schema: schemas.find, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/jobs"
 	"github.com/isthmusdata/isthmus/produce"
 )
@@ -297,6 +298,25 @@ func (s *stores) getter(share string) (fetch.Getter, error) {
 		return nil, err
 	}
 	return getOnly{o.access}, nil
+}
+
+// getMirrored reads from an object of a mirror that the agent copies. A denial concerns no client, so it doesn't take the agent out of
+// service.
+func (s *stores) getMirrored(ctx context.Context, object segment.Object, position, length int64) ([]byte, error) {
+	for _, share := range s.granted() {
+		if share.Name == object.Share && s.roleOf(share, "produce").ARN != "" && !s.namesRole(share, "fetch") {
+			return nil, fmt.Errorf("the group has no role to read share %s: %w", share.Name, objstore.ErrDenied)
+		}
+	}
+	o, err := s.store(ctx, object.Share, "fetch")
+	if err != nil {
+		return nil, err
+	}
+	return o.GetRange(ctx, segment.Key(s.Cluster, object), position, length)
+}
+
+func (s *stores) namesRole(share client.Share, role string) bool {
+	return slices.ContainsFunc(share.Roles, func(r client.ShareRole) bool { return r.Group == s.Group && r.Role == role })
 }
 
 // jobsStore returns the bucket of a share, for work on its objects.

@@ -31,7 +31,8 @@ type mirrorTable struct {
 	byID      cow.Map[string, *mirrorpb.Mirror]   // by topic id. It includes the stopped mirrors of deleted topics
 	positions cow.Map[string, *mirrorpb.Position] // how far each partition is copied, keyed by partitionKey
 
-	followed cow.Map[string, *mirrorpb.FollowedSource] // by followedKey
+	followed  cow.Map[string, *mirrorpb.FollowedSource] // by followedKey
+	asWritten []string                                  // the shares that hash numbers as they are written, by shareKey; sorted
 
 	// These lists of mirrors are derived, and sorted by topic id. They leave out deleted topics.
 	ofSource topicLists // the mirrors of each source in this cluster, by the source's topic id

@@ -23,7 +23,7 @@ func (s *State) Assignments(session uint64, visited func(int)) (all []*mirrorpb.
 		if share, _ := s.access.Share(t.topic.Share); s.attends(x, m, t) {
 			all = append(all, &mirrorpb.Assignment{
 				Mirror: m, Topic: t.topic.Name, Share: t.topic.Share, Partitions: t.topic.Partitions, Config: t.topic.Overrides,
-				Registry: s.schemas.Of(t.topic.ID).GetRegistry(), ShareId: share.ID(),
+				Registry: s.schemas.Of(t.topic.ID).GetRegistry(), ShareId: share.ID(), NumbersByValue: s.hashesByValue(t.topic.Share),
 			})
 		}
 		visited(10)
@@ -54,6 +54,7 @@ func (s *State) MirrorPositions(session uint64, p *mirrorpb.Progress) *mirrorpb.
 	for _, x := range p.GetPartitions() {
 		if (x.GetWantsPosition() || x.GetGap() != nil) && x.GetIndex() >= 0 && x.GetIndex() < t.topic.Partitions {
 			answer.Partitions = append(answer.Partitions, s.mirrors.position(t.topic.ID, x.GetIndex()))
+			answer.Bounds = append(answer.Bounds, s.boundsOf(t, x.GetIndex()))
 		}
 	}
 	return answer

@@ -263,6 +263,9 @@ func (s *State) advance(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span, reco
 		if s.rules >= base.SourceHistoryRules {
 			at.Checksum = sp.GetChecksum()
 		}
+		if records {
+			s.noteFirstRecord(at, sp.GetBase())
+		}
 		if records && at.GetCompleteAt() == 0 && fromKafka(m) {
 			at.CompleteAt = s.clock.StateTime
 		}

@@ -98,4 +98,5 @@ package control
 //	   A mirror copies its source again when its filter hides something, or when the source turns compaction on. It stores its start.
 //	   A filter may have long lists of values. An agent replaces a filter's * that covers a hashed path by a list of fields.
 //	   A stopped mirror of Kafka applies the retention that it has copied. A committed offset in a failover's gap is stored as its end.
+//	   A mirror notes its first record. Equal numbers get equal hashes, except in shares that have hashed under earlier rules.
 const Rules = 18

@@ -157,6 +157,10 @@ func (s *State) raiseRules(rules uint32) {
 		s.assumeWidened()
 		s.assumeStarts()
 	}
+	if before < base.DeleteRules && s.rules >= base.DeleteRules {
+		s.guessFirstRecords()
+		s.noteEarlierHashes()
+	}
 	if before < base.SchemaRules {
 		s.reviewBudget(schemaBudget)
 	}

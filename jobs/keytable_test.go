@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/isthmusdata/isthmus/internal/keyset"
 )
 
 // TestKeyTable: however few slots there are, each key is for exactly one pass, and the table then has it, and no other.
@@ -23,8 +25,8 @@ func TestKeyTable(t *testing.T) {
 			}
 			added := map[int]bool{}
 			for _, k := range keys {
-				h := table.hash(fmt.Append(nil, "key", k))
-				has := table.has(&h)
+				h := table.secret.Hash(fmt.Append(nil, "key", k))
+				has := table.Has(&h)
 				if has != (added[k] && table.covers(&h)) {
 					t.Fatalf("the table has key %d: %v", k, has)
 				}
@@ -33,7 +35,7 @@ func TestKeyTable(t *testing.T) {
 				}
 			}
 			for k := range added {
-				if h := table.hash(fmt.Append(nil, "key", k)); table.has(&h) {
+				if h := table.secret.Hash(fmt.Append(nil, "key", k)); table.Has(&h) {
 					passesOf[k]++
 				}
 			}
@@ -46,29 +48,14 @@ func TestKeyTable(t *testing.T) {
 	})
 }
 
-// TestEveryBitTellsKeysApart: the chance to confuse two keys is that of all their 95 bits.
-func TestEveryBitTellsKeysApart(t *testing.T) {
-	table := newKeyTable(minSlots, [16]byte{1})
-	h := table.hash([]byte("key"))
-	for i := range table.room() { // every search meets the key
-		*table.slot(i) = h
-	}
-	for bit := range 95 {
-		other := h
-		if other[bit/32] ^= 1 << (31 - bit%32); table.has(&other) {
-			t.Errorf("bit %d makes no difference", bit)
-		}
-	}
-}
-
 // TestKeyFilter: a filter knows every key that it has seen. With 29 bits for each, it mistakes few others for them.
 func TestKeyFilter(t *testing.T) {
 	const keys = 100_000
-	table := newKeyTable(keys*29/8/slotBytes, [16]byte{1})
+	table := newKeyTable(keys*29/8/keyset.SlotBytes, [16]byte{1})
 	filter := table.filter()
 	var again [2]int
 	for i := range 2 * keys {
-		if h := table.hash(fmt.Append(nil, "key", i%keys)); filter.add(&h) {
+		if h := table.secret.Hash(fmt.Append(nil, "key", i%keys)); filter.add(&h) {
 			again[i/keys]++
 		}
 	}

@@ -132,16 +132,8 @@ func (k *keyed) tombstonesLeft() bool {
 
 // eachBatch calls each for the batches of an input, which are sound, with the offsets of their first records.
 func eachBatch(in *input, each func(b record.Batch, base topic.Offset)) {
-	base := in.Base
-	for at := 0; at < len(in.data); {
-		b := record.Batch(in.data[at:])
-		b = b[:b.Length():b.Length()]
-		if in.Stamped {
-			base = topic.Offset(b.BaseOffset())
-		}
+	for b, base := range in.Batches(in.data) {
 		each(b, base)
-		base += topic.Offset(b.LastOffsetDelta()) + 1
-		at += len(b)
 	}
 }
 

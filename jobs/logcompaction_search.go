@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/internal/keyset"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -20,8 +21,8 @@ type search struct {
 	// repeats are the records whose keys may also have an earlier one. The keys of the others needn't be noted. nil: all may.
 	repeats bitset
 
-	batches []numbered // of the input that is being read
-	hashes  []keyHash  // of the batch that is being read, one for each record
+	batches []numbered    // of the input that is being read
+	hashes  []keyset.Hash // of the batch that is being read, one for each record
 }
 
 // numbered is a batch with the offset and the number of its first record.
@@ -67,7 +68,7 @@ func (k *keyed) find(ctx context.Context) error {
 func (k *keyed) slots() int {
 	memory := k.w.cfg.Memory
 	left := max(memory-memory/4-3*k.records/8-k.unstored, 3*memory/8)
-	return int(min(left/slotBytes, (k.records-k.clean)*4/3+minSlots, math.MaxUint32))
+	return int(min(left/keyset.SlotBytes, (k.records-k.clean)*4/3+keyset.MinSlots, math.MaxUint32))
 }
 
 // passes makes as many passes as the table needs.
@@ -93,13 +94,13 @@ func (s *search) supersede(keys []hashed) error {
 	s.table.touch(keys)
 	for i := range keys {
 		key := &keys[i]
-		if s.table.has(&key.keyHash) {
+		if s.table.Has(&key.Hash) {
 			s.gone.add(key.record)
 		} else if key.record >= s.clean && (s.repeats == nil || s.repeats.has(key.record)) {
 			if s.crowded(key.record) {
 				return errCrowded
 			}
-			s.table.add(&key.keyHash)
+			s.table.add(&key.Hash)
 		}
 	}
 	return nil
@@ -108,7 +109,7 @@ func (s *search) supersede(keys []hashed) error {
 // crowded reports whether the first pass has filled the table early, at record n.
 func (s *search) crowded(n int64) bool {
 	t := s.table
-	return t.used == t.room() && s.repeats == nil && t.from == 0 && t.limit == math.MaxUint64 && manyPasses*(s.records-n) < s.records-s.clean
+	return t.Full() && s.repeats == nil && t.from == 0 && t.limit == math.MaxUint64 && manyPasses*(s.records-n) < s.records-s.clean
 }
 
 // findRepeats reads from the first record to the latest, and finds those whose keys a filter has seen. Its mistakes only add repeats.
@@ -118,7 +119,7 @@ func (s *search) findRepeats(ctx context.Context) error {
 	err := s.pass(ctx, false, func(keys []hashed) error {
 		filter.touch(keys)
 		for i := range keys {
-			if filter.add(&keys[i].keyHash) {
+			if filter.add(&keys[i].Hash) {
 				s.repeats.add(keys[i].record)
 				count++
 			}
@@ -149,7 +150,7 @@ func (s *search) pass(ctx context.Context, backward bool, use func(keys []hashed
 				if backward {
 					i = len(s.hashes) - 1 - i
 				}
-				if h := &s.hashes[i]; !h.empty() && s.table.covers(h) {
+				if h := &s.hashes[i]; !h.Empty() && s.table.covers(h) {
 					keys = append(keys, hashed{*h, b.number + int64(i)})
 				}
 				if len(keys) == keysAtOnce {
@@ -222,7 +223,7 @@ func (s *search) look(b numbered) {
 			return
 		case r.Key == nil:
 			s.gone.add(n)
-			s.hashes = append(s.hashes, keyHash{})
+			s.hashes = append(s.hashes, keyset.Hash{})
 		default:
 			if r.Value == nil {
 				s.tombstones.add(n)
@@ -230,7 +231,7 @@ func (s *search) look(b numbered) {
 			if b.base+topic.Offset(r.OffsetDelta) < s.run.Tombstones {
 				s.old = max(s.old, n+1)
 			}
-			s.hashes = append(s.hashes, s.table.hash(r.Key))
+			s.hashes = append(s.hashes, s.table.secret.Hash(r.Key))
 		}
 		n++
 	}

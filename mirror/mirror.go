@@ -16,16 +16,19 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/mirror/internal/follow"
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
+	"github.com/isthmusdata/isthmus/mirror/internal/stored"
 )
 
 // Config has the role's limits, in bytes.
 type Config struct {
 	Memory      int64 // the memory for records on their way from a source to a bucket
+	KeyMemory   int64 // the memory for the keys by which filters judge deletes
 	FlushBytes  int   // when this many bytes of a share wait, they are stored at once
 	MaxInflated int   // the largest decompressed size of a batch that comes from Kafka or goes through a filter
 }
@@ -50,6 +53,9 @@ type Deps struct {
 	OffsetSince func(ctx context.Context, p topic.Partition, millis int64) (int64, error)
 	// ForgetLocations makes Read ask the control plane again where records are.
 	ForgetLocations func()
+	// Plan returns locations of a mirror that the agent copies, and Get reads from one of their objects.
+	Plan func(context.Context, segment.PlanQuery) (segment.PartitionPlan, error)
+	Get  func(ctx context.Context, o segment.Object, position, length int64) ([]byte, error)
 	// Write stores and commits rows in the order of the calls. wait returns a Kafka error code for each row.
 	Write    func(ctx context.Context, share string, rows []rows.Row) (wait func(context.Context) ([]int16, error), err error)
 	Log      *slog.Logger
@@ -76,7 +82,8 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 	}
 	r.follower, err = follow.New(follow.Config(config), follow.Deps{
 		Schema: deps.Schema, Filters: r.filters, OffsetSince: deps.OffsetSince, ForgetLocations: deps.ForgetLocations,
-		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
+		Stored: stored.Reader{Plan: deps.Plan, Get: deps.Get}.Read,
+		Owns:   deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
 		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },
 	})
 	return r, err

@@ -36,7 +36,8 @@ func (s *Reader) checkGranted(share, group, access string) base.Status {
 			return !granted
 		})
 	}
-	if !granted {
+	readsKeys := s.rules() >= base.DeleteRules && access == controlpb.RoleFetch && s.filtersIn(group, share)
+	if !granted && !readsKeys {
 		return base.Refuse(kafka.ResourceNotFound, "group %.80q has no grant to %.32s in share %s (isthmus grant list shows those that exist)", group, access, share)
 	}
 	return base.Status{}

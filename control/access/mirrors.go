@@ -44,10 +44,22 @@ func (s *Reader) mirrorAccess(pr *principal, what Call) string {
 		return controlpb.RoleProduce
 	case what.Kind == CallCommit && s.rest.Mirror(what.Topic).GetSettings().GetGroup() == pr.group:
 		return controlpb.RoleProduce
+	case what.Kind == CallBucketToken && what.Role == controlpb.RoleFetch && !s.reads(pr.group, what.Share) && s.filtersIn(pr.group, what.Share):
+		return controlpb.RoleProduce // for the keys of its mirrors
 	case what.Kind == CallBucketToken && base.ValidName(what.Share) && (what.Role == controlpb.RoleFetch || what.Role == controlpb.RoleProduce):
 		return what.Role
 	}
 	return ""
+}
+
+// filtersIn reports whether a group copies a filtered mirror in a share.
+func (s *Reader) filtersIn(group, share string) bool {
+	for t := range s.rest.MirrorsIn(share) {
+		if t.Copier == group && t.Filtered {
+			return true
+		}
+	}
+	return false
 }
 
 // usingGrants returns the agent roles that can use a grant with the given access.
@@ -130,7 +142,9 @@ func (s *Reader) Readers(most int, visited func(int)) func(*mirrorpb.Status) {
 			return of.find(x.GetShare(), x.GetTopic(), controlpb.RoleFetch, false, now) != nil || of.find(x.GetShare(), x.GetTopic(), controlpb.AccessTable, false, now) != nil
 		}
 		for _, r := range all {
-			if !r.bucket && !granted(r) {
+			// The role with which a group reads the keys of its own mirror gives it nothing that it hasn't written.
+			copies := s.rules() >= base.DeleteRules && r.group == s.rest.Mirror(x.GetTopic()).GetSettings().GetGroup()
+			if (!r.bucket || copies) && !granted(r) {
 				continue
 			}
 			if n++; n > most {

@@ -73,6 +73,7 @@ const (
 	SuspensionRules = 18 // groups and people wait after a restore, and snapshots of version 20
 	EncryptionRules = 18 // shares switch to encrypted segments, whose secrets the index keeps
 	AbortedGapRules = 18 // a transaction doesn't wait for a batch of an earlier one
+	DeleteRules     = 18 // mirrors note their first records, and shares whether they have hashed numbers as they are written
 	GuardRules      = 18 // the state refuses access that would leak, always enforces grants, and copies those for all shares
 
 	StoppedMirrorRules  = 18 // watches learn of a stop, and a stopped mirror of Kafka applies the retention that it has copied

@@ -38,7 +38,19 @@ func (c *Client) Plan(ctx context.Context, queries []segment.PlanQuery) ([]segme
 }
 
 func (c *Client) plan(ctx context.Context, queries []segment.PlanQuery) ([]segment.PartitionPlan, error) {
-	ask := &controlpb.PlanRequest{}
+	return c.planWith(ctx, &controlpb.PlanRequest{}, queries)
+}
+
+// PlanOwnMirror is Plan for a filtered mirror that the agent copies. It needs no grant to read, so no client may get the result.
+func (c *Client) PlanOwnMirror(ctx context.Context, q segment.PlanQuery) (segment.PartitionPlan, error) {
+	plans, err := c.planWith(ctx, &controlpb.PlanRequest{OwnMirrors: true}, []segment.PlanQuery{q})
+	if err != nil {
+		return segment.PartitionPlan{}, err
+	}
+	return plans[0], nil
+}
+
+func (c *Client) planWith(ctx context.Context, ask *controlpb.PlanRequest, queries []segment.PlanQuery) ([]segment.PartitionPlan, error) {
 	for _, q := range queries {
 		ask.Partitions = append(ask.Partitions, &controlpb.PlanPartition{
 			Partition: partition(q.Partition), Offset: int64(q.Offset), MaxBytes: q.MaxBytes,

@@ -39,7 +39,7 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 			for found := 0; len(queries) > 0 && len(plans) < readPart && found < locationPart; queries = queries[1:] {
 				// A call that repeats a partition gets MaxPlanLocations for it in all, and then one each time.
 				q := queries[0]
-				plan, reach := s.plan(st, who, q, max(min(left, control.MaxPlanLocations-given[q.Partition]), 1))
+				plan, reach := s.plan(st, who, q, r.GetOwnMirrors(), max(min(left, control.MaxPlanLocations-given[q.Partition]), 1))
 				given[q.Partition] += len(plan.Locations)
 				plans, reaches = append(plans, plan), append(reaches, reach)
 				found += len(plan.Locations) + len(plan.Aborted)
@@ -59,8 +59,13 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 
 // plan returns at most limit locations of a partition, but at least one if there are records. The reader asks
 // again for the rest.
-func (s *service) plan(st *control.State, who access.Caller, q segment.PlanQuery, limit int) (segment.PartitionPlan, control.Reach) {
-	reach := st.ReachOf(who, access.CallPlan, q.Partition)
+func (s *service) plan(st *control.State, who access.Caller, q segment.PlanQuery, ownMirror bool, limit int) (segment.PartitionPlan, control.Reach) {
+	var reach control.Reach
+	if ownMirror {
+		reach = st.ReachOfCopier(who, q.Partition)
+	} else {
+		reach = st.ReachOf(who, access.CallPlan, q.Partition)
+	}
 	if !reach.Allowed {
 		s.countReadDenied(st, who, "Plan", q.Partition, reach.Decision)
 		return segment.PartitionPlan{Code: reach.Code}, reach

@@ -60,6 +60,7 @@ func forReader(x *mirrorpb.Status) {
 		x.Mirror.Settings.Filter = &mirrorpb.Filter{Format: f.GetFormat(), Keep: f.GetKeep(), Hash: f.GetHash(), Envelope: f.GetEnvelope()}
 	}
 	x.Fault, x.Delay, x.Misfits, x.AnsweredMsAgo, x.WidestGap = hide(x.GetFault()), hide(x.GetDelay()), 0, nil, 0
+	x.KeyLack = 0
 	for _, p := range x.GetPartitions() {
 		at := p.GetPosition()
 		p.SourceStable, p.ResumeAt = nil, 0
@@ -165,17 +166,19 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 			reasons[field.Unreadable(last.GetLastReason())], withUnreadable = true, append(withUnreadable, c)
 		}
 	}
-	t, _ := st.TopicByName(x.GetTopic())
 	visited(proto.Size(m.GetSettings().GetFilter()) / 8)
 	rules, err := filter.Parse(m.GetSettings().GetFilter())
 	if err != nil { // agents report that as the mirror's fault
 		return
 	}
-	if x.WithholdsDeletes = rules.WithholdsDeletes() && !t.Config.Cleanup.Keyed(); m.GetState() != mirrorpb.State_STATE_FOLLOWING {
+	if m.GetState() != mirrorpb.State_STATE_FOLLOWING {
 		return
 	}
 	x.FilterProblems, x.FilterWarnings = rules.Doubts(partitions)
 	x.FilterProblems = append(x.FilterProblems, rules.LostRows(reasons, withUnreadable)...)
+	if text := deleteProblem(st, x, rules); text != "" {
+		x.FilterProblems = append(x.FilterProblems, text)
+	}
 	x.FilterWarnings = append(rules.SureLeaks(), x.FilterWarnings...)
 }
 

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"context"
+	"iter"
 
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/crc32c"
@@ -23,6 +24,22 @@ func getExactly(ctx context.Context, get RangeGetter, key string, position, leng
 		return nil, corrupt("%d bytes at %d, asked for %d", len(b), position, length)
 	}
 	return b, nil
+}
+
+// Batches yields the batches in the bytes of a location, which VerifyRange has accepted, each with its base offset.
+func (l *Location) Batches(data []byte) iter.Seq2[record.Batch, topic.Offset] {
+	return func(yield func(record.Batch, topic.Offset) bool) {
+		for rest, base := data, l.Base; len(rest) > 0; {
+			b := record.Batch(rest)
+			if b = b[:b.Length():b.Length()]; l.Stamped {
+				base = topic.Offset(b.BaseOffset())
+			}
+			if !yield(b, base) {
+				return
+			}
+			rest, base = rest[len(b):], base+topic.Offset(b.LastOffsetDelta())+1
+		}
+	}
 }
 
 // VerifyRange checks the bytes of one location without the footer. They must be whole batches with correct CRCs, as many

@@ -37,6 +37,8 @@ type agent struct {
 
 type mirror struct {
 	fault      fault
+	keyLack    mirrorpb.KeyLack
+	keyLackAt  int64 // when an agent has last reported it
 	partitions []partition
 	samples    []sample // oldest first
 
@@ -103,6 +105,9 @@ func (w *Watch) Note(session uint64, p *mirrorpb.Progress, partitions int32, why
 	if why != "" || m.fault.session == session { // a healthy agent must not hide another's fault
 		m.fault = fault{printable.Line(fmt.Sprintf("%.*s", mirroring.MaxText, why)), session, now}
 	}
+	if p.GetKeyLack() != 0 {
+		m.keyLack, m.keyLackAt = p.GetKeyLack(), now
+	}
 	if p.GetRecreated() > 0 {
 		m.recreated, m.recreatedAt = p.GetRecreated(), now
 	}
@@ -125,6 +130,9 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	standsStill := x.GetPaused() || x.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED
 	if now-m.fault.at <= reportLife && !standsStill && x.GetDelay() == "" { // the state knows why the agent can't read
 		x.Fault = cmp.Or(x.GetFault(), m.fault.text)
+	}
+	if now-m.keyLackAt <= reportLife && !standsStill {
+		x.KeyLack = m.keyLack
 	}
 	lag, unseen, known, unreported := int64(0), int64(0), true, false
 	for i, p := range x.GetPartitions() {

@@ -246,7 +246,7 @@ const (
 	passed
 	failed  // a condition
 	lacking // the field or header of a condition
-	deleted // a tombstone was withheld
+	deleted // a delete was withheld, although readers may have its key
 )
 
 // Count adds a verdict to counts, which may be nil, and returns them.

@@ -17,11 +17,11 @@ const (
 	NoEnvelope   = "none"
 )
 
-// OnlyKey is the reason for an update or a delete that doesn't say what the row was.
+// OnlyKey is the reason for an update or a delete that doesn't say what the row was, unless the mirror's keys decide.
 const OnlyKey field.Unreadable = "before is missing or looks made up, so the filter can't tell whose row it was, and readers may keep that row. " +
 	"In PostgreSQL, run ALTER TABLE with REPLICA IDENTITY FULL. In MySQL, set binlog_row_image=FULL"
 
-// Unproven is the reason for an old row that may be made up without looking so.
+// Unproven is the reason for an old row that may be made up without looking so, likewise.
 const Unproven field.Unreadable = "a delete was withheld" + whyUnproven
 
 const whyUnproven = ", because Debezium may have made up its old row, and readers may keep that row. " +

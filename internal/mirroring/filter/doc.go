@@ -4,7 +4,8 @@
 //
 //   - Only what is named passes. Output is written anew from the named parts, never made by removing the others.
 //   - A record that could be read in two ways, or that has another type than a path expects, is unreadable. Nothing of it passes, except
-//     that a compacted mirror gets a tombstone for its key.
+//     that a compacted mirror which has its key gets a tombstone.
+//   - A delete shows a key only if the mirror has it, or if conditions on the key alone choose the records.
 //   - The reason for an unreadable record names paths of the filter, and nothing of the record.
 //
 // # Terms

@@ -17,6 +17,7 @@ type Filter struct {
 	rules     *Rules
 	key       []byte
 	compacted bool
+	asWritten bool
 }
 
 // New returns a Filter. key is from Secret.Key, and may be nil unless the rules hash. compacted is about the source.
@@ -30,16 +31,23 @@ func New(rules *Rules, key []byte, compacted bool) (*Filter, error) {
 	return &Filter{rules: rules, key: key, compacted: compacted}, nil
 }
 
+// HashNumbersAsWritten makes a new Filter hash like version 0.6, in which 7 and 7.0 differ.
+func (f *Filter) HashNumbersAsWritten() { f.asWritten = true }
+
 // Verdict is what becomes of a record.
 type Verdict struct {
 	// Passed is what the mirror gets, or nil. It is valid until the Reader's next call.
 	Passed *record.Content
+	// Tombstone is what the mirror gets if it has this key, or nil. Filter.Decide must then complete the verdict.
+	Tombstone *record.Content
 	// Unreadable says why the record could not be judged. Passed is then nil, or a tombstone.
 	Unreadable field.Unreadable
 	// Unmet is the condition that the record fails, or "".
 	Unmet string
 
 	outcome         outcome
+	isTombstone     bool   // the record is one
+	concernsReaders bool   // it is a delete that readers would need if they had its key
 	present, absent uint64 // the watched paths that the record has and lacks, as bits. Those that weren't looked for are in neither
 }
 
@@ -66,11 +74,7 @@ func (r *Reader) Apply(f *Filter) (Verdict, error) {
 		}
 		*v = Verdict{Unreadable: misfit, present: f.rules.bitOf(misfit)}
 	}
-	if v.Passed = r.tombstone(f); r.record.Value == nil && v.outcome == lacking {
-		if v.outcome, v.absent = deleted, 0; v.Passed != nil {
-			v.outcome = passed
-		}
-	}
+	r.judgeDelete(f, v)
 	return *v, nil
 }
 
@@ -115,25 +119,6 @@ func (r *Reader) find(format string, c *condition) (field.Value, error) {
 		return field.Value{}, err
 	}
 	return v.find(c)
-}
-
-// tombstone returns what a compacted mirror gets for a record that doesn't pass. Without it, the key's last value would stay for good.
-func (r *Reader) tombstone(f *Filter) *record.Content {
-	if !f.compacted || r.record.Key == nil {
-		return nil
-	}
-	for _, c := range f.rules.conditions {
-		if !c.about.Key {
-			continue
-		}
-		if holds, _ := c.Judge(textOf(r.record.Key)); !holds { // the mirror never had this key
-			return nil
-		}
-	}
-	r.hashes = r.hashes[:0]
-	r.out = record.Content{Key: r.part(f, f.rules.Of(Part{Key: true}), r.record.Key), Headers: r.out.Headers[:0]}
-	_ = r.addKeyHeader(f) // without that header, the key's bytes still delete it
-	return &r.out
 }
 
 // pass returns the parts that pass of a record that meets the conditions.
@@ -251,6 +236,9 @@ func (r *Reader) runningOf(f *Filter) *running {
 	if x == nil {
 		if x = (&running{}); f.rules.hashes {
 			x.hasher = newHasher(f.key)
+			if x.numbers = x.hasher; !f.asWritten {
+				x.numbers = byValue(x.hasher)
+			}
 		}
 		r.running[f] = x
 	}

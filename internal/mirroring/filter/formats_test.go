@@ -364,7 +364,7 @@ func TestCountsRevealPathsThatRecordsLack(t *testing.T) {
 		runs         []run
 		counts, said string
 	}{
-		{[]run{{good, 3}, {other, 2}, {renamed, 1}, {"", 4}, {"{", 1}}, "3 2 1 4", "[] []"},
+		{[]run{{good, 3}, {other, 2}, {renamed, 1}, {"", 4}, {"{", 1}}, "3 6 1 0", "[] []"},
 		{[]run{{good, 1}, {renamed, 777}}, "1 0 777 0", "[] [tenant, the field of a condition, is missing in the newest records, which are withheld (777 so far)]"},
 		{[]run{{good, 500}, {renamed, 100}}, "500 0 100 0", "(100 so far)"},
 		{[]run{{renamed, 200}, {other, 1}}, "0 1 200 0", "[] []"},

@@ -62,7 +62,8 @@ type Reader struct {
 // running is what a Reader keeps for one filter.
 type running struct {
 	hasher        field.Hasher
-	earlier, kept []byte // the last field.KeptHeader that a record had, and the one that it got
+	numbers       field.Hasher // for those of JSON
+	earlier, kept []byte       // the last field.KeptHeader that a record had, and the one that it got
 	hasKept       bool
 	had, left     *field.Selection // those two headers, if the filter hashes a field that the first excludes
 }
@@ -231,7 +232,7 @@ func (v *value) find(c *condition) (_ field.Value, err error) {
 // selected writes what passes into the memory of out. JSON loses its tag, because fields that its schema requires may be gone.
 func (v *value) selected(out []byte, s *field.Selection, x *running) (_ []byte, err error) {
 	if v.schema == nil {
-		return v.json.Select(out[:0], s, x.hasher)
+		return v.json.Select(out[:0], s, x.hasher, x.numbers)
 	}
 	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, x.hasher); err != nil {
 		return nil, err

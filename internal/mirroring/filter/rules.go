@@ -252,13 +252,7 @@ func (r *Rules) Written() *field.Selection {
 	return r.Of(Part{})
 }
 
-// WithholdsDeletes reports whether readers never learn of a deletion, unless the source is compacted. A tombstone meets no condition on
-// the value.
-func (r *Rules) WithholdsDeletes() bool {
-	return r != nil && r.envelope == nil && slices.ContainsFunc(r.conditions, condition.onValue)
-}
-
-// NeedsProof reports whether a row's deletion passes only if the filter can prove that the old row is real.
+// NeedsProof reports whether an old row passes only if the filter can prove that it is real.
 func (r *Rules) NeedsProof() bool {
 	return r != nil && r.envelope != nil && !r.envelope.full && slices.ContainsFunc(r.conditions, condition.onValue)
 }
@@ -298,15 +292,10 @@ func (r *Rules) Conditions(yield func(string, Part) bool) {
 	}
 }
 
-// SuitCompaction says why the rules would leave a compacted mirror wrong, or reveal the keys of others.
+// SuitCompaction says why the rules would leave a compacted mirror wrong.
 func (r *Rules) SuitCompaction() error {
-	switch key := r.Of(Part{Key: true}); {
-	case r == nil:
-	case key == nil:
+	if r.Of(Part{Key: true}) == nil {
 		return errors.New("the source is compacted, so its records need their keys: add @key to keep or hash")
-	case key.Action != field.Hash && slices.ContainsFunc(r.conditions, func(c condition) bool { return !c.about.Key }):
-		return errors.New("the source is compacted, so a record that fails a condition must delete its key in the mirror. That would reveal the key: " +
-			"hash @key, and keep the fields that are to pass. Only conditions on @key need no hash")
 	}
 	return nil
 }

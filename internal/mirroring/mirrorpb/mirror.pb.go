@@ -667,10 +667,10 @@ type Position struct {
 	Resumed     int64   `protobuf:"varint,17,opt,name=resumed,proto3" json:"resumed,omitempty"`                   // after a failover: the first offset for new records. Those from next until here have none
 	LateGrew    int64   `protobuf:"varint,18,opt,name=late_grew,json=lateGrew,proto3" json:"late_grew,omitempty"` // when late last rose above an earlier count
 	// From rules 18 on.
-	WiderFrom     int64       `protobuf:"varint,19,opt,name=wider_from,json=widerFrom,proto3" json:"wider_from,omitempty"`         // the present filter may show more of the records before this offset than their readers were meant to get
-	FormerEpochs  []*EpochEnd `protobuf:"bytes,20,rep,name=former_epochs,json=formerEpochs,proto3" json:"former_epochs,omitempty"` // of the records that were copied again, ascending
-	SeeksStart    bool        `protobuf:"varint,21,opt,name=seeks_start,json=seeksStart,proto3" json:"seeks_start,omitempty"`      // an agent has yet to find the source's first record since the mirror's start. Until then nothing is copied
-	FirstStart    int64       `protobuf:"varint,22,opt,name=first_start,json=firstStart,proto3" json:"first_start,omitempty"`      // the log start with which it was created. With a later one, readers may have keys that it has lost
+	WiderFrom     int64       `protobuf:"varint,19,opt,name=wider_from,json=widerFrom,proto3" json:"wider_from,omitempty"`             // the present filter may show more of the records before this offset than their readers were meant to get
+	FormerEpochs  []*EpochEnd `protobuf:"bytes,20,rep,name=former_epochs,json=formerEpochs,proto3" json:"former_epochs,omitempty"`     // of the records that were copied again, ascending
+	SeeksStart    bool        `protobuf:"varint,21,opt,name=seeks_start,json=seeksStart,proto3" json:"seeks_start,omitempty"`          // an agent has yet to find the source's first record since the mirror's start. Until then nothing is copied
+	FirstRecord   *int64      `protobuf:"varint,22,opt,name=first_record,json=firstRecord,proto3,oneof" json:"first_record,omitempty"` // it has never had a record before this offset; absent: it has never had one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -852,9 +852,9 @@ func (x *Position) GetSeeksStart() bool {
 	return false
 }
 
-func (x *Position) GetFirstStart() int64 {
-	if x != nil {
-		return x.FirstStart
+func (x *Position) GetFirstRecord() int64 {
+	if x != nil && x.FirstRecord != nil {
+		return *x.FirstRecord
 	}
 	return 0
 }
@@ -2397,6 +2397,7 @@ type Bounds struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Start         int64                  `protobuf:"varint,1,opt,name=start,proto3" json:"start,omitempty"`
 	End           int64                  `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`
+	Lost          bool                   `protobuf:"varint,3,opt,name=lost,proto3" json:"lost,omitempty"` // it has had records before start, whose keys readers may still have
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2443,6 +2444,13 @@ func (x *Bounds) GetEnd() int64 {
 		return x.End
 	}
 	return 0
+}
+
+func (x *Bounds) GetLost() bool {
+	if x != nil {
+		return x.Lost
+	}
+	return false
 }
 
 // Question lets a person look at a Kafka cluster through an agent, which keeps the login.
@@ -2850,40 +2858,39 @@ type Status struct {
 	Topic  string                 `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
 	Share  string                 `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
 	// The person only reads the mirror. Source, group, conditions, readers and misfits are left out, and reason and fault name no cause.
-	Limited          bool               `protobuf:"varint,4,opt,name=limited,proto3" json:"limited,omitempty"`
-	Fault            string             `protobuf:"bytes,5,opt,name=fault,proto3" json:"fault,omitempty"`                     // why a mirror that follows doesn't advance
-	LagMs            *int64             `protobuf:"varint,6,opt,name=lag_ms,json=lagMs,proto3,oneof" json:"lag_ms,omitempty"` // of the partition that is furthest behind; absent: unknown
-	OffsetsBehind    int64              `protobuf:"varint,7,opt,name=offsets_behind,json=offsetsBehind,proto3" json:"offsets_behind,omitempty"`
-	OffsetsCopied    int64              `protobuf:"varint,8,opt,name=offsets_copied,json=offsetsCopied,proto3" json:"offsets_copied,omitempty"` // from the source's log start on
-	TimeLeftMs       int64              `protobuf:"varint,9,opt,name=time_left_ms,json=timeLeftMs,proto3" json:"time_left_ms,omitempty"`        // until it has caught up; 0: unknown, or it has
-	Missed           int64              `protobuf:"varint,10,opt,name=missed,proto3" json:"missed,omitempty"`
-	Misfits          int64              `protobuf:"varint,11,opt,name=misfits,proto3" json:"misfits,omitempty"`
-	Late             int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
-	Bytes            int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	PartitionCount   int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	Partitions       []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                                      // only if one mirror was asked for
-	Readers          []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                            // groups with a grant or an open role to fetch in its share, or for its table
-	BucketReaders    []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"`           // the readers that have no grant for the mirror itself, and can read only its objects
-	SeenMsAgo        *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`              // the ends of all its source's partitions were read since then; absent: unknown
-	Delay            string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                                // why a mirror without a fault stands still
-	Recreated        int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                                       // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
-	Counts           *Counts            `protobuf:"bytes,21,opt,name=counts,proto3" json:"counts,omitempty"`                                              // of the present filter, without seen and since; absent: unknown
-	FilterProblems   []string           `protobuf:"bytes,22,rep,name=filter_problems,json=filterProblems,proto3" json:"filter_problems,omitempty"`        // why the filter doesn't do what its owner has meant
-	FilterWarnings   []string           `protobuf:"bytes,23,rep,name=filter_warnings,json=filterWarnings,proto3" json:"filter_warnings,omitempty"`        // why it may not
-	WithholdsDeletes bool               `protobuf:"varint,24,opt,name=withholds_deletes,json=withholdsDeletes,proto3" json:"withholds_deletes,omitempty"` // no tombstone passes the filter
-	SchemaProblem    string             `protobuf:"bytes,25,opt,name=schema_problem,json=schemaProblem,proto3" json:"schema_problem,omitempty"`           // why readers can't decode some records
-	Older            Older              `protobuf:"varint,26,opt,name=older,proto3,enum=isthmus.mirror.v1.Older" json:"older,omitempty"`
-	AnsweredMsAgo    *int64             `protobuf:"varint,27,opt,name=answered_ms_ago,json=answeredMsAgo,proto3,oneof" json:"answered_ms_ago,omitempty"` // of a mirror of Kafka that isn't promoted: the latest known answer of its source
-	BeyondGap        int64              `protobuf:"varint,28,opt,name=beyond_gap,json=beyondGap,proto3" json:"beyond_gap,omitempty"`                     // after a failover: offsets that both the source and the topic here have given to records, or will
-	SourceMoves      bool               `protobuf:"varint,29,opt,name=source_moves,json=sourceMoves,proto3" json:"source_moves,omitempty"`               // of a promoted mirror: its source has got records in the last minutes
-	MissingSchemas   []string           `protobuf:"bytes,30,rep,name=missing_schemas,json=missingSchemas,proto3" json:"missing_schemas,omitempty"`       // ids that its records name, and that haven't come from its source's registry
-	WidestGap        int64              `protobuf:"varint,31,opt,name=widest_gap,json=widestGap,proto3" json:"widest_gap,omitempty"`                     // the most offsets without records that a failover has left in a partition, or would leave now
-	Paused           bool               `protobuf:"varint,32,opt,name=paused,proto3" json:"paused,omitempty"`                                            // it was made for a partner, and nobody may read it now
-	CopiesAgain      bool               `protobuf:"varint,33,opt,name=copies_again,json=copiesAgain,proto3" json:"copies_again,omitempty"`               // readers wait for some of the offsets that it has had
-	Recopy           *Recopy            `protobuf:"bytes,34,opt,name=recopy,proto3" json:"recopy,omitempty"`                                             // only for a person who may change it
-	KeyLack          KeyLack            `protobuf:"varint,35,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	Limited        bool               `protobuf:"varint,4,opt,name=limited,proto3" json:"limited,omitempty"`
+	Fault          string             `protobuf:"bytes,5,opt,name=fault,proto3" json:"fault,omitempty"`                     // why a mirror that follows doesn't advance
+	LagMs          *int64             `protobuf:"varint,6,opt,name=lag_ms,json=lagMs,proto3,oneof" json:"lag_ms,omitempty"` // of the partition that is furthest behind; absent: unknown
+	OffsetsBehind  int64              `protobuf:"varint,7,opt,name=offsets_behind,json=offsetsBehind,proto3" json:"offsets_behind,omitempty"`
+	OffsetsCopied  int64              `protobuf:"varint,8,opt,name=offsets_copied,json=offsetsCopied,proto3" json:"offsets_copied,omitempty"` // from the source's log start on
+	TimeLeftMs     int64              `protobuf:"varint,9,opt,name=time_left_ms,json=timeLeftMs,proto3" json:"time_left_ms,omitempty"`        // until it has caught up; 0: unknown, or it has
+	Missed         int64              `protobuf:"varint,10,opt,name=missed,proto3" json:"missed,omitempty"`
+	Misfits        int64              `protobuf:"varint,11,opt,name=misfits,proto3" json:"misfits,omitempty"`
+	Late           int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
+	Bytes          int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	PartitionCount int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                               // only if one mirror was asked for
+	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                     // groups with a grant or an open role to fetch in its share, or for its table
+	BucketReaders  []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"`    // the readers that have no grant for the mirror itself, and can read only its objects
+	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`       // the ends of all its source's partitions were read since then; absent: unknown
+	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                         // why a mirror without a fault stands still
+	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                                // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
+	Counts         *Counts            `protobuf:"bytes,21,opt,name=counts,proto3" json:"counts,omitempty"`                                       // of the present filter, without seen and since; absent: unknown
+	FilterProblems []string           `protobuf:"bytes,22,rep,name=filter_problems,json=filterProblems,proto3" json:"filter_problems,omitempty"` // why the filter doesn't do what its owner has meant
+	FilterWarnings []string           `protobuf:"bytes,23,rep,name=filter_warnings,json=filterWarnings,proto3" json:"filter_warnings,omitempty"` // why it may not
+	SchemaProblem  string             `protobuf:"bytes,25,opt,name=schema_problem,json=schemaProblem,proto3" json:"schema_problem,omitempty"`    // why readers can't decode some records
+	Older          Older              `protobuf:"varint,26,opt,name=older,proto3,enum=isthmus.mirror.v1.Older" json:"older,omitempty"`
+	AnsweredMsAgo  *int64             `protobuf:"varint,27,opt,name=answered_ms_ago,json=answeredMsAgo,proto3,oneof" json:"answered_ms_ago,omitempty"` // of a mirror of Kafka that isn't promoted: the latest known answer of its source
+	BeyondGap      int64              `protobuf:"varint,28,opt,name=beyond_gap,json=beyondGap,proto3" json:"beyond_gap,omitempty"`                     // after a failover: offsets that both the source and the topic here have given to records, or will
+	SourceMoves    bool               `protobuf:"varint,29,opt,name=source_moves,json=sourceMoves,proto3" json:"source_moves,omitempty"`               // of a promoted mirror: its source has got records in the last minutes
+	MissingSchemas []string           `protobuf:"bytes,30,rep,name=missing_schemas,json=missingSchemas,proto3" json:"missing_schemas,omitempty"`       // ids that its records name, and that haven't come from its source's registry
+	WidestGap      int64              `protobuf:"varint,31,opt,name=widest_gap,json=widestGap,proto3" json:"widest_gap,omitempty"`                     // the most offsets without records that a failover has left in a partition, or would leave now
+	Paused         bool               `protobuf:"varint,32,opt,name=paused,proto3" json:"paused,omitempty"`                                            // it was made for a partner, and nobody may read it now
+	CopiesAgain    bool               `protobuf:"varint,33,opt,name=copies_again,json=copiesAgain,proto3" json:"copies_again,omitempty"`               // readers wait for some of the offsets that it has had
+	Recopy         *Recopy            `protobuf:"bytes,34,opt,name=recopy,proto3" json:"recopy,omitempty"`                                             // only for a person who may change it
+	KeyLack        KeyLack            `protobuf:"varint,35,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -3075,13 +3082,6 @@ func (x *Status) GetFilterWarnings() []string {
 		return x.FilterWarnings
 	}
 	return nil
-}
-
-func (x *Status) GetWithholdsDeletes() bool {
-	if x != nil {
-		return x.WithholdsDeletes
-	}
-	return false
 }
 
 func (x *Status) GetSchemaProblem() string {
@@ -3497,7 +3497,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05lists\x18\a \x03(\v2\x17.isthmus.mirror.v1.ListR\x05lists\"2\n" +
 	"\x04List\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x01(\tR\x06values\"\xc7\x05\n" +
+	"\x06values\x18\x02 \x01(\tR\x06values\"\xdf\x05\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -3524,9 +3524,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"wider_from\x18\x13 \x01(\x03R\twiderFrom\x12@\n" +
 	"\rformer_epochs\x18\x14 \x03(\v2\x1b.isthmus.mirror.v1.EpochEndR\fformerEpochs\x12\x1f\n" +
 	"\vseeks_start\x18\x15 \x01(\bR\n" +
-	"seeksStart\x12\x1f\n" +
-	"\vfirst_start\x18\x16 \x01(\x03R\n" +
-	"firstStart\"2\n" +
+	"seeksStart\x12&\n" +
+	"\ffirst_record\x18\x16 \x01(\x03H\x00R\vfirstRecord\x88\x01\x01B\x0f\n" +
+	"\r_first_record\"2\n" +
 	"\bEpochEnd\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\"\xb0\x01\n" +
@@ -3678,10 +3678,11 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"partitions\x18\x02 \x03(\v2\x1b.isthmus.mirror.v1.PositionR\n" +
 	"partitions\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x121\n" +
-	"\x06bounds\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.BoundsR\x06bounds\"0\n" +
+	"\x06bounds\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.BoundsR\x06bounds\"D\n" +
 	"\x06Bounds\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x03R\x05start\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x03R\x03end\"\x91\x01\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\x12\x12\n" +
+	"\x04lost\x18\x03 \x01(\bR\x04lost\"\x91\x01\n" +
 	"\bQuestion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05kafka\x18\x02 \x01(\tR\x05kafka\x12\x16\n" +
@@ -3720,8 +3721,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\x9a\n" +
-	"\n" +
+	"\t_position\"\xf3\t\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3749,8 +3749,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\trecreated\x18\x13 \x01(\x03R\trecreated\x121\n" +
 	"\x06counts\x18\x15 \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\x12'\n" +
 	"\x0ffilter_problems\x18\x16 \x03(\tR\x0efilterProblems\x12'\n" +
-	"\x0ffilter_warnings\x18\x17 \x03(\tR\x0efilterWarnings\x12+\n" +
-	"\x11withholds_deletes\x18\x18 \x01(\bR\x10withholdsDeletes\x12%\n" +
+	"\x0ffilter_warnings\x18\x17 \x03(\tR\x0efilterWarnings\x12%\n" +
 	"\x0eschema_problem\x18\x19 \x01(\tR\rschemaProblem\x12.\n" +
 	"\x05older\x18\x1a \x01(\x0e2\x18.isthmus.mirror.v1.OlderR\x05older\x12+\n" +
 	"\x0fanswered_ms_ago\x18\x1b \x01(\x03H\x02R\ransweredMsAgo\x88\x01\x01\x12\x1d\n" +
@@ -3766,7 +3765,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\bkey_lack\x18# \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLackB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_agoB\x12\n" +
-	"\x10_answered_ms_ago\"w\n" +
+	"\x10_answered_ms_agoJ\x04\b\x18\x10\x19\"w\n" +
 	"\x06Recopy\x12\x18\n" +
 	"\awidened\x18\x01 \x01(\bR\awidened\x12%\n" +
 	"\x0enothing_passed\x18\x02 \x01(\bR\rnothingPassed\x12\x16\n" +
@@ -3933,6 +3932,7 @@ func file_internal_mirroring_mirrorpb_mirror_proto_init() {
 	if File_internal_mirroring_mirrorpb_mirror_proto != nil {
 		return
 	}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[20].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[30].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[31].OneofWrappers = []any{}

@@ -50,6 +50,8 @@ type Config struct {
 	Registry string
 	// Filter is nil if everything passes. With one, the Builder takes only what Sift has examined.
 	Filter *filter.Filter
+	// Keys have had a Replay up to From. They are nil until a Builder has failed with ErrNeedsKeys.
+	Keys *Keys
 }
 
 // Builder collects the rows of one partition of one mirror, over any number of fetches. Each span continues the one before. After a

@@ -23,6 +23,8 @@ const unreadable field.Unreadable = "its batch is damaged, or has a record of mo
 // Sieve is the filter of one mirror at work on one answer. Sift fills it, and the Builder that has made it takes the result.
 type Sieve struct {
 	filter   *filter.Filter
+	keys     *Keys
+	user     uint64 // of keys
 	kafka    bool
 	from, at position
 	room     int64 // bytes that may still pass
@@ -43,7 +45,11 @@ type Sieve struct {
 
 // Sieve returns a Sieve that continues at Next. It stops once room bytes have passed.
 func (b *Builder) Sieve(room int64) *Sieve {
-	return &Sieve{filter: b.cfg.Filter, kafka: b.cfg.Kafka, registry: b.cfg.Registry, from: b.at, at: b.at, room: room}
+	s := &Sieve{filter: b.cfg.Filter, keys: b.cfg.Keys, kafka: b.cfg.Kafka, registry: b.cfg.Registry, from: b.at, at: b.at, room: room}
+	if s.keys != nil {
+		s.user = s.keys.rewind(b.at.next) // an earlier sieve may have got further, and not have been added
+	}
+	return s
 }
 
 // Full reports whether the sieve has stopped for lack of room.
@@ -59,6 +65,9 @@ func (s *Sieve) Stop() { s.halted = true }
 func (b *Builder) AddSifted(s *Sieve) (compacted bool, err error) {
 	if s.filter != b.cfg.Filter || s.from != b.at {
 		return false, errors.New("the filtered records don't continue the mirror")
+	}
+	if s.keys != nil && !s.keys.usedBy(s.user) {
+		return false, errOvertaken
 	}
 	for _, x := range s.steps {
 		if err = b.advance(x); err != nil {
@@ -174,6 +183,9 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 	}
 	s.Judging = offset
 	verdict, err := f.reader.Apply(s.filter)
+	if err == nil && verdict.Tombstone != nil {
+		err = s.decide(&verdict)
+	}
 	if s.err = err; err != nil {
 		return
 	}
@@ -195,6 +207,9 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 		s.writer.Add(b, r, verdict.Passed)
 		s.room -= int64(s.writer.Len())
 		f.room += s.room - before
+		if s.keys != nil && verdict.Passed.Key != nil {
+			s.keys.note(s.user, offset, verdict.Passed)
+		}
 	}
 	s.counts = s.filter.Count(s.counts, &verdict)
 	if verdict.Unreadable != "" {
@@ -202,6 +217,19 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 	}
 	s.compacted = s.compacted || offset > s.at.next
 	s.reach(offset+1, b)
+}
+
+// decide judges a delete by the mirror's keys.
+func (s *Sieve) decide(v *filter.Verdict) error {
+	if s.keys == nil {
+		return ErrNeedsKeys
+	}
+	holding, err := s.keys.holds(s.user, v.Tombstone.Key)
+	if holding == filter.MaybeHeld && s.keys.Lack() != 0 && s.filter.NeedsAllKeys() {
+		return errLacksKeys
+	}
+	s.filter.Decide(v, holding)
+	return err
 }
 
 func (s *Sieve) stopped() bool { return s.full || s.halted || s.err != nil }

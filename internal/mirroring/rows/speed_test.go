@@ -25,7 +25,8 @@ func orPanic[T any](value T, err error) T {
 	return value
 }
 
-// BenchmarkSift filters 2,000 orders in one batch. Half of them pass, with two fields kept and one hashed.
+// BenchmarkSift filters 2,000 orders in one batch. Half of them pass, with two fields kept and one hashed. The orders have keys,
+// which pass. With keys to remember, all are new to a mirror that has a million.
 func BenchmarkSift(b *testing.B) {
 	for _, x := range [][2]string{
 		{schema.JSON, ""},
@@ -33,21 +34,21 @@ func BenchmarkSift(b *testing.B) {
 			{"name":"email","type":"string"},{"name":"address","type":"string"},{"name":"note","type":"string"}]}`},
 		{schema.Protobuf, `syntax = "proto3"; message O { int64 id = 1; string tenant = 2; double total = 3; string email = 4; string address = 5; string note = 6; }`},
 	} {
-		settings := &mirrorpb.Filter{Format: filter.JSON, Where: []string{"tenant=t0"}, Keep: []string{"id", "total"}, Hash: []string{"email"}}
+		settings := &mirrorpb.Filter{Format: filter.JSON, Where: []string{"tenant=t0"}, Keep: []string{"id", "total", "@key"}, Hash: []string{"email"}}
 		var s *formats.Schema
 		if x[1] != "" {
 			s, settings.Format = orPanic(formats.Parse(&schemapb.Bundle{Schema: &schemapb.Schema{Type: x[0], Text: x[1]}})), filter.Registry
 		}
-		random, values := rand.New(rand.NewPCG(1, 2)), []string(nil)
+		random, pairs := rand.New(rand.NewPCG(1, 2)), []recordtest.Pair(nil)
 		for i := range 2000 {
 			value := fmt.Appendf(nil, `{"id":%d,"tenant":"t%d","total":%d.5,"email":"%x@example.com","address":"%d Long Street, Some Town","note":"%0120x"}`,
 				i, i%2, random.IntN(1000), random.Uint32(), random.IntN(500), random.Uint64())
 			if s != nil {
 				value = append(binary.BigEndian.AppendUint32([]byte{0}, 1), orPanic(s.FromJSON(value))...)
 			}
-			values = append(values, string(value))
+			pairs = append(pairs, recordtest.Pair{Key: fmt.Sprint("order-", i), Value: string(value)})
 		}
-		answer := &kmsg.FetchResponseTopicPartition{RecordBatches: recordtest.Batch(recordtest.Options{Codec: record.CodecZstd, Values: values})}
+		answer := &kmsg.FetchResponseTopicPartition{RecordBatches: recordtest.Batch(recordtest.Options{Codec: record.CodecZstd, Pairs: pairs})}
 		checker := record.NewChecker(8<<20, 1)
 		config := rows.Config{Filter: orPanic(filter.New(orPanic(filter.Parse(settings)), []byte("key"), false))}
 		b.Run(x[0], func(b *testing.B) {

@@ -119,8 +119,8 @@ var jobsMutants = []Mutant{
 	{
 		Name: "lose a key between two passes", Breaks: "I9: a log compaction keeps the latest record of each key",
 		File: "jobs/logcompaction_search.go", In: "(*search).supersede", Seeds: 300,
-		Old: "if s.table.has(&key.keyHash) {",
-		New: "if s.table.has(&key.keyHash) || $on && s.table.from > 0 {",
+		Old: "if s.table.Has(&key.Hash) {",
+		New: "if s.table.Has(&key.Hash) || $on && s.table.from > 0 {",
 	},
 	{
 		Name: "forget keys that don't fit into memory", Breaks: "I9: no deleted key comes back",
@@ -131,8 +131,8 @@ var jobsMutants = []Mutant{
 	{
 		Name: "overlook that a key is repeated", Breaks: "I9: no deleted key comes back",
 		File: "jobs/logcompaction_search.go", In: "(*search).findRepeats", Seeds: 300,
-		Old: "if filter.add(&keys[i].keyHash) {",
-		New: "if filter.add(&keys[i].keyHash) && !$on {",
+		Old: "if filter.add(&keys[i].Hash) {",
+		New: "if filter.add(&keys[i].Hash) && !$on {",
 	},
 	{
 		Name: "drop an input that loses only some records", Breaks: "I9: a log compaction keeps the latest record of each key",

@@ -78,6 +78,9 @@ func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 	f.position(ctx, work)
 	for _, m := range f.mirrors {
 		f.awaitSchemas(m)
+		for _, c := range m.cursors {
+			f.tendKeys(c)
+		}
 	}
 	f.reroute(ctx)
 }
@@ -143,6 +146,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 // sameRows reports whether the rows that were built for a mirror are still valid after its assignment has changed from a to b.
 func sameRows(a, b *mirrorpb.Assignment) bool {
 	return a.GetShareId() == b.GetShareId() && a.GetShare() == b.GetShare() && a.GetRegistry() == b.GetRegistry() &&
+		a.GetNumbersByValue() == b.GetNumbersByValue() &&
 		proto.Equal(a.GetMirror().GetSettings().GetFilter(), b.GetMirror().GetSettings().GetFilter()) &&
 		a.GetConfig()["cleanup.policy"] == b.GetConfig()["cleanup.policy"] &&
 		a.GetMirror().GetStart() == b.GetMirror().GetStart() &&
@@ -151,9 +155,8 @@ func sameRows(a, b *mirrorpb.Assignment) bool {
 
 func (f *Follower) forget(m *mirror) {
 	for _, c := range m.cursors {
-		f.drop(c)
+		f.remove(c)
 	}
-	clear(m.cursors)
 	m.stop = ""
 }
 
@@ -170,7 +173,7 @@ func (f *Follower) stop(m *mirror, reason string) {
 // divide creates a cursor for each partition that this agent must copy, and an outbox, which collects rows to store, for each share. It
 // removes the cursors and outboxes that are no longer needed.
 func (f *Follower) divide(ctx context.Context) {
-	used, cursors := map[*outbox]bool{}, 0
+	used, owners, cursors := map[*outbox]bool{}, map[string]bool{}, 0
 	for _, m := range f.mirrors {
 		for i := range m.GetPartitions() {
 			switch c, owns := m.cursors[i], f.deps.Owns(m.source.GetKafka(), topic.Partition{Topic: m.sourceID, Index: i}); {
@@ -182,8 +185,7 @@ func (f *Follower) divide(ctx context.Context) {
 					m.watcher.survey.ring()
 				}
 			case !owns && c != nil:
-				f.drop(c)
-				delete(m.cursors, i)
+				f.remove(c)
 			}
 		}
 		if cursors += len(m.cursors); len(m.cursors) == 0 {
@@ -191,6 +193,9 @@ func (f *Follower) divide(ctx context.Context) {
 		} else if m.follows() {
 			m.outbox = f.outboxOf(ctx, m)
 			used[m.outbox] = true
+			if m.filter != nil {
+				owners[m.owner] = true
+			}
 		}
 	}
 	for id, o := range f.outboxes {
@@ -199,16 +204,20 @@ func (f *Follower) divide(ctx context.Context) {
 			delete(f.outboxes, id)
 		}
 	}
+	f.keyMemory.setOwners(len(owners))
 	f.assigned.Set(float64(cursors))
 }
 
 // position gives each cursor that has asked for its position the offset at which it goes on copying, from the control plane's answer.
 func (f *Follower) position(ctx context.Context, work *mirrorpb.Work) {
-	got := map[*cursor]*mirrorpb.Position{}
+	got, bounds := map[*cursor]*mirrorpb.Position{}, map[*cursor]*mirrorpb.Bounds{}
 	for _, list := range work.GetPositions() {
 		if m := f.mirrors[idOf(list.GetTopicId())]; m != nil && m.follows() && m.forbidden == nil && m.GetMirror().GetVersion() == list.GetVersion() {
-			for _, at := range list.GetPartitions() {
-				got[m.cursors[at.GetIndex()]] = at
+			for i, at := range list.GetPartitions() {
+				c := m.cursors[at.GetIndex()]
+				if got[c] = at; i < len(list.GetBounds()) {
+					bounds[c] = list.GetBounds()[i]
+				}
 			}
 		}
 	}
@@ -219,11 +228,14 @@ func (f *Follower) position(ctx context.Context, work *mirrorpb.Work) {
 		case at.GetSeeksStart():
 			f.drop(c)
 			c.found, seekers[c.mirror] = nil, append(seekers[c.mirror], c) // if it has reported an offset, that was refused
-		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch() && cmp.Or(at.GetChecksum(), p.gap.GetChecksum()) == p.gap.GetChecksum():
+		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch() && cmp.Or(at.GetChecksum(), p.gap.GetChecksum()) == p.gap.GetChecksum() &&
+			(c.keys == nil || bounds[c].GetEnd() <= p.gap.GetFrom()): // or else another agent has placed records there, with their keys
 			c.placed, p.gap = at.GetNext(), nil
 			c.mirror.outbox.schedule(c)
 		default:
-			f.begin(c, at, work.GetTime())
+			if f.begin(c, at, work.GetTime()); c.keys != nil {
+				f.replayKeys(ctx, c, bounds[c])
+			}
 		}
 	}
 	for m, cursors := range seekers {

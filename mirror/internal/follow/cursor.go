@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"context"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -18,6 +19,9 @@ type cursor struct {
 	placed int64 // the offset up to which the mirror has been placed, as far as the agent knows; -1: unknown
 
 	found *mirrorpb.FoundStart // where the mirror starts, until the control plane knows it
+
+	keys   *rows.Keys // nil until the filter needs them
+	replay trouble    // of reading them
 
 	reading, writing trouble
 	doubted          int64 // how far the mirror was placed when the cursor last found a reason to stop it; -1: never
@@ -37,16 +41,18 @@ type cursor struct {
 
 // pass is the state of reading one partition, from a position that the control plane has given. After a failure, a new pass begins.
 type pass struct {
-	builder *rows.Builder
-	adding  bool  // a goroutine is adding fetched batches to the rows, without the Follower's lock
-	from    int64 // the position at which the cursor began to read
-	next    int64 // the next offset to read. next and epoch are copied from the rows.Builder
-	epoch   int32
-	lane    lane
-	failed  bool           // a row has failed, and not just because its position was outdated
-	bytes   [lanes]int64   // the size of the unsent rows, separately for fetches of the tail and of the history
-	gap     *mirrorpb.Span // a gap that is being reported to the control plane. Later rows wait until it is placed
-	current time.Time      // when the cursor had last read all records of its source
+	builder   *rows.Builder
+	adding    bool  // a goroutine is adding fetched batches to the rows, without the Follower's lock
+	from      int64 // the position at which the cursor began to read
+	next      int64 // the next offset to read. next and epoch are copied from the rows.Builder
+	epoch     int32
+	lane      lane
+	replaying context.CancelFunc // ends the reading of the mirror's keys, for which the pass waits; nil afterwards
+	ending    bool               // it reads no more, and ends when its rows are placed
+	failed    bool               // a row has failed, and not just because its position was outdated
+	bytes     [lanes]int64       // the size of the unsent rows, separately for fetches of the tail and of the history
+	gap       *mirrorpb.Span     // a gap that is being reported to the control plane. Later rows wait until it is placed
+	current   time.Time          // when the cursor had last read all records of its source
 
 	checked   int32     // the epoch of a Kafka leader whose log is known to match what was read, or the constant unchecked
 	compare   bool      // the next fetch reads the last batch again, to see whether Kafka still has it
@@ -68,7 +74,7 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	m := c.mirror
 	config := rows.Config{
 		Partition: topic.Partition{Topic: m.id, Index: c.index}, From: at.GetNext(), Epoch: at.GetEpoch(), Checksum: at.GetChecksum(),
-		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation, Filter: m.filter,
+		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation, Filter: m.filter, Keys: c.keys,
 	}
 	if config.Registry = m.GetRegistry(); m.watcher != nil {
 		config.Kafka, config.Checker = true, f.checker
@@ -84,6 +90,9 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 // drop resets a cursor, and discards the rows that it has read and not sent yet. It must then ask the control plane for its position again.
 func (f *Follower) drop(c *cursor) {
 	if c.pass != nil {
+		if c.pass.replaying != nil {
+			c.pass.replaying()
+		}
 		f.release(c.mirror.outbox, c.mirror.outbox.remove(c))
 		c.pass = nil
 	}

@@ -41,7 +41,11 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	case has != settings.GetSecretFingerprint():
 		return nil, fmt.Errorf("the agent has the secret %s, and the mirror's hashes need %.16s: give all agents the same one", has, settings.GetSecretFingerprint())
 	}
-	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
+	made, err := filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
+	if err == nil && !m.GetNumbersByValue() {
+		made.HashNumbersAsWritten()
+	}
+	return made, err
 }
 
 // awaitedSchema says that the source had all records before the offset end when a filter began to wait for a schema. The filter believes

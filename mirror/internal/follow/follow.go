@@ -18,6 +18,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
@@ -33,6 +34,7 @@ import (
 // Config has the same fields as mirror.Config, which explains them.
 type Config struct {
 	Memory      int64
+	KeyMemory   int64
 	FlushBytes  int
 	MaxInflated int
 }
@@ -42,6 +44,7 @@ type Deps struct {
 	Kafka    func(name string) (Kafka, bool)
 	Owns     func(kafka string, p topic.Partition) bool
 	Read     func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
+	Stored   func(ctx context.Context, p topic.Partition, from, end int64, each func(b record.Batch, base int64) error) error // see stored.Reader
 	Write    func(context.Context, string, []rows.Row) (func(context.Context) ([]int16, error), error)
 	Hurry    func() // asks the caller of Report to send the next report to the control plane early
 	Log      *slog.Logger
@@ -76,6 +79,9 @@ type Follower struct {
 	queued     [lanes]atomic.Int64  // the jobs that wait for a slot
 	gates      [lanes]*fair.Gate    // let an owner have a quarter of the slots
 	processors float64              // how many all jobs together may use
+	keyMemory  keyMemory
+	replayGate *fair.Gate
+	replays    *semaphore.Weighted
 
 	read, copied, refused prometheus.Counter
 	buffered, assigned    prometheus.Gauge
@@ -100,6 +106,8 @@ func New(config Config, deps Deps) (*Follower, error) {
 		config: config, deps: deps, checker: record.NewChecker(int64(config.MaxInflated), max(2, runtime.GOMAXPROCS(0))),
 		mirrors: map[topic.ID]*mirror{}, watchers: map[string]*watcher{}, routes: map[routeKey]*route{}, outboxes: map[uint64]*outbox{},
 		checkers: map[string]*record.Checker{}, processors: 0.75 * float64(runtime.GOMAXPROCS(0)),
+		keyMemory:  keyMemory{total: config.KeyMemory, held: map[string]int64{}},
+		replayGate: fair.NewGate(replaysOfOwner), replays: semaphore.NewWeighted(replaysAtOnce),
 
 		read:     prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_read_bytes_total", Help: "Bytes fetched from the sources of mirrors."}),
 		copied:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_copied_bytes_total", Help: "Bytes of batches that mirrors have got."}),

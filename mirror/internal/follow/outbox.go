@@ -164,7 +164,9 @@ func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
 		c.flying--
 		if err == nil && codes[i] == kafka.None {
 			if c.placed = max(c.placed, s.rows[i].Span.GetNext()); c.pass == r.pass {
-				c.writing = trouble{}
+				if c.writing = (trouble{}); c.keys != nil {
+					c.keys.Placed(c.placed)
+				}
 			}
 			for _, b := range s.rows[i].Batches {
 				f.copied.Add(float64(len(b)))

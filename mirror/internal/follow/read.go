@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -150,6 +151,9 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 	case c.pass != ps:
 		return false
 	case removed && r.watcher != nil && !f.maySkip(c):
+		return false
+	case errors.Is(err, rows.ErrNeedsKeys):
+		f.needKeys(c)
 		return false
 	case err != nil:
 		c.reading.fail(fmt.Errorf("%s, %w", mirroring.Name(m.source), err), maxCostlyPause)

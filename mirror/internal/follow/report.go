@@ -44,7 +44,7 @@ func (f *Follower) Report() *mirrorpb.Report {
 }
 
 func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
-	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, Recreated: m.recreated}
+	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, Recreated: m.recreated, KeyLack: m.keyLack()}
 	// Only the agent that copies partition 0 reports the source's configs and number of partitions. Two agents that look at different times
 	// would change them back and forth.
 	if m.cursors[0] != nil && m.follows() {
@@ -82,7 +82,7 @@ func (m *mirror) fault() error {
 	err := cmp.Or(m.looking.lasting(), m.seeking.lasting())
 	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {
 		if c := m.cursors[i]; c != nil {
-			err = cmp.Or(c.writing.err, c.reading.lasting(), c.starvation(), c.slowness())
+			err = cmp.Or(c.writing.err, c.keyFault(), c.reading.lasting(), c.starvation(), c.slowness())
 		}
 	}
 	return cmp.Or(err, m.surveying.lasting())

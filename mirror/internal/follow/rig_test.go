@@ -18,12 +18,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 const (
-	testMemory = 4 << 20
-	uploadTime = 400 * time.Millisecond
+	testMemory    = 4 << 20
+	testKeyMemory = 16 << 10
+	uploadTime    = 400 * time.Millisecond
 )
 
 // rig is a Follower between a scripted Kafka and a scripted control plane, on a fake clock. A test holds mu except in pass.
@@ -49,8 +51,11 @@ type fakeShare struct {
 type fakeMirror struct {
 	*mirrorpb.Assignment
 	positions        [2]mirrorpb.Position
-	offsets          [2][]int64 // of its records
-	records, misfits int64      // in its rows and gaps
+	offsets          [2][]int64             // of its records
+	records, misfits int64                  // in its rows and gaps
+	batches          map[int64]record.Batch // of the first partition, by offset
+	reads            int                    // of those, for their keys
+	unreadable       error
 	refusal          int16
 	progress         *mirrorpb.Progress
 }
@@ -60,9 +65,9 @@ func scenario(t *testing.T, play func(*rig)) {
 		r := &rig{T: t, incarnation: 1}
 		r.kafka = &fakeKafka{mu: &r.mu, cluster: "one", id: topic.ID{99}, logs: []*fakeLog{{}}}
 		var err error
-		if r.f, err = New(Config{Memory: testMemory, FlushBytes: 128 << 10, MaxInflated: 1 << 20}, Deps{
+		if r.f, err = New(Config{Memory: testMemory, KeyMemory: testKeyMemory, FlushBytes: 128 << 10, MaxInflated: 1 << 20}, Deps{
 			Kafka: func(string) (Kafka, bool) { return r.kafka, true }, Owns: func(string, topic.Partition) bool { return !r.disowned },
-			Write: r.write, Hurry: func() {}, ForgetLocations: func() {}, Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(),
+			Write: r.write, Stored: r.stored, Hurry: func() {}, ForgetLocations: func() {}, Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(),
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +76,7 @@ func scenario(t *testing.T, play func(*rig)) {
 			for _, m := range r.f.mirrors {
 				r.f.forget(m)
 			}
-			r.expect(r.f.held == [lanes]int64{}, "bytes are still held: %v", r.f.held)
+			r.expect(r.f.held == [lanes]int64{} && len(r.f.keyMemory.held) == 0, "bytes are still held: %v, %v", r.f.held, r.f.keyMemory.held)
 		})
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -93,7 +98,7 @@ func (r *rig) pass(d time.Duration) {
 }
 
 func (r *rig) mirror(share uint64) *fakeMirror {
-	m := &fakeMirror{Assignment: &mirrorpb.Assignment{Share: fmt.Sprint(share), ShareId: share, Partitions: 1, Mirror: &mirrorpb.Mirror{
+	m := &fakeMirror{batches: map[int64]record.Batch{}, Assignment: &mirrorpb.Assignment{Share: fmt.Sprint(share), ShareId: share, Partitions: 1, Mirror: &mirrorpb.Mirror{
 		TopicId: []byte{0: byte(len(r.copies)), 15: 1}, State: mirrorpb.State_STATE_FOLLOWING, Version: 1, Created: time.Now().UnixMilli(),
 		Source: &mirrorpb.Source{Kafka: "prod", Topic: "orders", TopicId: bytes.Clone(r.kafka.id[:]), ClusterId: r.kafka.cluster},
 	}}}
@@ -127,6 +132,7 @@ func (r *rig) answer(report *mirrorpb.Report) *mirrorpb.Work {
 			m.offsets[at.Index] = slices.DeleteFunc(m.offsets[at.Index], func(offset int64) bool { return offset < x.GetSourceStart() })
 			if x.GetWantsPosition() {
 				list.Partitions = append(list.Partitions, proto.CloneOf(at))
+				list.Bounds = append(list.Bounds, m.bounds(at.Index))
 			}
 		}
 	}
@@ -137,6 +143,15 @@ func (r *rig) answer(report *mirrorpb.Report) *mirrorpb.Work {
 		work.Assignments = nil
 	}
 	return work
+}
+
+func (m *fakeMirror) bounds(index int32) *mirrorpb.Bounds {
+	all := m.offsets[index]
+	if m.GetMirror().GetSettings().GetFilter() == nil || index > 0 || len(all) == 0 {
+		return &mirrorpb.Bounds{}
+	}
+	last := all[len(all)-1]
+	return &mirrorpb.Bounds{Start: all[0], End: last + int64(m.batches[last].LastOffsetDelta()) + 1}
 }
 
 func (r *rig) place(at *mirrorpb.Position, s *mirrorpb.Span) int16 {
@@ -175,6 +190,9 @@ func (r *rig) write(_ context.Context, share string, all []rows.Row) (func(conte
 				m.misfits += row.Span.GetMisfits().GetCount()
 			}
 			for k, at := 0, row.Span.GetBase(); code == 0 && k < len(row.Batches); k++ {
+				if i == 0 {
+					m.batches[at] = row.Batches[k]
+				}
 				m.records += int64(row.Batches[k].NumRecords())
 				m.offsets[i], at = append(m.offsets[i], at), at+int64(row.Batches[k].LastOffsetDelta())+1
 			}

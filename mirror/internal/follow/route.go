@@ -205,7 +205,7 @@ func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
 	}
 	for _, c := range r.cursors {
 		switch p, since := c.pass, busy[c.mirror.owner]; {
-		case p == nil || p.lane != l || p.suspicion != nil || now.Before(c.reading.retry):
+		case p == nil || p.lane != l || p.suspicion != nil || p.replaying != nil || p.ending || now.Before(c.reading.retry):
 		case c.mirror.filter != nil && !since.IsZero():
 			if now.Sub(since) > slowTime {
 				c.delayed = now

@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -55,8 +54,7 @@ func (f *Follower) addToJobs(jobs map[string]*job, r *route, p *plan, got *kmsg.
 		}
 		j := jobs[owner]
 		if j == nil {
-			f.checkers[owner] = cmp.Or(f.checkers[owner], f.checker.Fork(cap(f.slots[p.lane])))
-			j = &job{plan: p, parts: map[*kmsg.FetchResponseTopicPartition][]reader{}, owners: map[string]time.Time{}, checker: f.checkers[owner]}
+			j = &job{plan: p, parts: map[*kmsg.FetchResponseTopicPartition][]reader{}, owners: map[string]time.Time{}, checker: f.checkerOf(owner)}
 			jobs[owner], r.jobs[p.lane][j] = j, true
 		}
 		j.parts[got], j.owners[m.owner], j.limit = append(j.parts[got], one), p.answered, limit

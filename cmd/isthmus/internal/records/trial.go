@@ -156,14 +156,19 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 	}
 	reader := filter.NewReader(t.schemas(ctx, d))
 	show := func(r *kgo.Record) Shown { return Shown{r, d.decode(ctx, r, true), d.decode(ctx, r, false)} }
+	keys := triedKeys{}
 	for _, line := range newest {
 		r := line.record
 		reader.Reset(contentOf(r))
 		x := TriedRecord{Partition: r.Partition, Offset: r.Offset, Before: show(r)}
 		v, err := reader.Apply(whole)
+		keys.apply(whole, r.Partition, &v)
 		switch {
 		case err != nil:
 			return err
+		case v.Tombstone != nil && v.Passed == nil && v.Unreadable == "" && (v.Unmet == "" || r.Value == nil):
+			x.Withheld = "a delete passes only if the mirror has its key, and none of these records has given it that"
+			tried.Unmet++
 		case v.Unreadable != "":
 			x.Withheld, x.Unreadable = string(v.Unreadable), true
 			tried.Unreadable++
@@ -179,6 +184,29 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 		tried.Records = append(tried.Records, x)
 	}
 	return tried.findUnmatched(t.Filter, rules)
+}
+
+// triedKeys are the keys that a mirror would have from the records of a trial.
+type triedKeys map[triedKey]filter.Holding
+
+type triedKey struct {
+	partition int32
+	key       string
+}
+
+// apply completes a verdict, and notes what has passed.
+func (k triedKeys) apply(f *filter.Filter, partition int32, v *filter.Verdict) {
+	if v.Tombstone != nil {
+		f.Decide(v, k[triedKey{partition, string(v.Tombstone.Key)}])
+	}
+	if v.Passed == nil {
+		return
+	}
+	if at := (triedKey{partition, string(v.Passed.Key)}); v.Passed.Value == nil {
+		delete(k, at)
+	} else {
+		k[at] = filter.Held
+	}
 }
 
 // schemas tells a schema that doesn't exist from one that can't be read now. Only the first makes an unreadable record.

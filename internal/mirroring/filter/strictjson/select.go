@@ -137,17 +137,18 @@ func (d *Document) valueOf(i int) (field.Value, error) {
 	return v, nil
 }
 
-// Select appends what passes of the document. It stops soon after out has more than field.MaxBytes.
-func (d *Document) Select(out []byte, s *field.Selection, hash field.Hasher) ([]byte, error) {
-	w := selector{d, out, hash}
+// Select appends what passes of the document. It stops soon after out has more than field.MaxBytes. hash gets the texts of
+// strings, and hashNumber numbers as they are written.
+func (d *Document) Select(out []byte, s *field.Selection, hash, hashNumber field.Hasher) ([]byte, error) {
+	w := selector{d, out, hash, hashNumber}
 	err := w.write(0, s)
 	return w.out, err
 }
 
 type selector struct {
 	*Document
-	out  []byte
-	hash field.Hasher
+	out              []byte
+	hash, hashNumber field.Hasher
 }
 
 var found = [...]string{field.Bool: "a boolean", field.Number: "a number", field.String: "a string"}
@@ -176,7 +177,11 @@ func (w *selector) write(i int, s *field.Selection) error {
 	if s.Action != field.Hash || v.Kind == field.Bool {
 		return s.Unexpected(found[v.Kind])
 	}
-	digest := w.hash(v.Text)
+	hash := w.hash
+	if v.Kind == field.Number {
+		hash = w.hashNumber
+	}
+	digest := hash(v.Text)
 	w.out = append(hex.AppendEncode(append(w.out, '"'), digest[:]), '"')
 	return nil
 }

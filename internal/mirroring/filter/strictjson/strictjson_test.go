@@ -110,7 +110,7 @@ func agrees(t interface{ Fatalf(string, ...any) }, s *field.Selection, text []by
 	}
 	decoded, _ := decode(text)
 	want, fits := project(decoded, s)
-	out, err := d.Select(nil, s, plainHash)
+	out, err := d.Select(nil, s, plainHash, plainHash)
 	if got, _ := decode(out); fits != (err == nil) || (fits && (!json.Valid(out) || !reflect.DeepEqual(got, want))) {
 		t.Fatalf("%q became %q, %v; want %v, %t", text, out, err, want, fits)
 	}
@@ -198,7 +198,7 @@ func TestLimits(t *testing.T) {
 	if err := d.Parse([]byte(`{"b":{"b":[` + strings.Repeat("1,", 1_000_000) + "1]}}")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Select(nil, selection(t), func([]byte) field.Digest { return field.Digest{} }); !errors.Is(err, field.TooLarge) {
+	if _, err := d.Select(nil, selection(t), plainHash, plainHash); !errors.Is(err, field.TooLarge) {
 		t.Error(err)
 	}
 }

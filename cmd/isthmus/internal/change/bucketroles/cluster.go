@@ -48,6 +48,10 @@ func index(f *reach.Map) map[string]*holdings {
 			h.grants[u] = append(h.grants[u], client.AccessGrant{Topic: g.Topic, Prefix: g.Prefix, Until: g.Until.UTC()})
 		}
 	}
+	for _, g := range f.ForKeys() {
+		u, h := Use{g.Share, g.Group, g.Access}, of(g.Group)
+		h.grants[u] = append(h.grants[u], client.AccessGrant{Topic: g.Topic, Until: g.Until.UTC()})
+	}
 	for _, s := range f.Shares {
 		for _, r := range s.Roles {
 			of(r.Group).roles[Use{s.Name, r.Group, r.Role}] = r

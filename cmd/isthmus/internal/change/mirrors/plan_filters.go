@@ -97,25 +97,21 @@ func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *Cluster, 
 		return nil, err
 	}
 	if err := rules.SuitCompaction(); err != nil && c.compacts(m) {
-		return nil, usage.Error{Err: fmt.Errorf("%s: %w (as in --hash @key --keep id,total)", m.source(), err)}
+		return nil, usage.Error{Err: fmt.Errorf("%s: %w (as in --keep @key,id,total)", m.source(), err)}
 	}
 	if rules.Exposes() {
 		p.note("below a *, a field passes as it is unless --hash has its exact path, with the same letter case, so a rename can reveal it. " +
 			"--keep-rest in place of the * keeps only the fields of today")
 	}
-	warnings, err := Suits(ctx, o, m.local(), c.compacts(m), was, f)
+	warnings, err := Suits(ctx, o, m.local(), was, f)
 	for _, text := range warnings {
-		if text == mirrortext.DeletesWithheld {
-			p.detail("%s: %s", m.source(), text)
-		} else {
-			p.note("%s: %s", m.source(), text)
-		}
+		p.note("%s: %s", m.source(), text)
 	}
 	return rules, err
 }
 
 // Suits compares a new filter with its source, of which local is the topic in this cluster. was is the filter so far, or nil.
-func Suits(ctx context.Context, o *cli.Operator, local schemas.Mirrored, compacted bool, was, next *mirrorpb.Filter) ([]string, error) {
+func Suits(ctx context.Context, o *cli.Operator, local schemas.Mirrored, was, next *mirrorpb.Filter) ([]string, error) {
 	if next == nil || proto.Equal(was, next) {
 		return nil, nil
 	}
@@ -138,13 +134,6 @@ func Suits(ctx context.Context, o *cli.Operator, local schemas.Mirrored, compact
 	warnings = slices.Concat(warnings, kept, rules.Unwatched())
 	if err != nil {
 		return nil, usage.Error{Err: err}
-	}
-	if rules.WithholdsDeletes() && !compacted {
-		warnings = append(warnings, mirrortext.DeletesWithheld)
-	}
-	if rules.NeedsProof() && !earlier.NeedsProof() {
-		warnings = append(warnings, "Debezium may make up the old row of a delete. So deletes are withheld in Protobuf, in JSON without schema, and if a "+
-			"condition's column has a default, or is null or zero. If the table has REPLICA IDENTITY FULL, say so with --envelope debezium-full")
 	}
 	return warnings, nil
 }

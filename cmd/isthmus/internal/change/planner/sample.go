@@ -11,7 +11,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/records"
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
@@ -50,7 +49,7 @@ func (p *Plan) Samples(at brokers.Config) map[string]Sample {
 		}
 		tried, err := trial.Run(ctx)
 		if err == nil {
-			all[m.Name], err = sampleOf(m, tried, trial.Compacted)
+			all[m.Name], err = sampleOf(m, tried)
 		}
 		if err != nil && p.O.Verbose {
 			p.O.Note("cannot try the filter on %s: %v", m.Source, err)
@@ -81,7 +80,7 @@ func fieldsOf(f *mirrorpb.Filter) []string {
 	return all
 }
 
-func sampleOf(m Mirror, tried records.Tried, compacted bool) (Sample, error) {
+func sampleOf(m Mirror, tried records.Tried) (Sample, error) {
 	s := Sample{Records: int64(len(tried.Records)), Passed: tried.Passed, Example: "no record passes", Misspelt: tried.Passed == 0}
 	if s.Records == 0 {
 		return Sample{Example: m.Source + " has no records yet"}, nil
@@ -130,9 +129,6 @@ func sampleOf(m Mirror, tried records.Tried, compacted bool) (Sample, error) {
 	}
 	if s.Passed == 0 && len(s.Doubts) == 0 {
 		s.Doubts = append(s.Doubts, fmt.Sprintf("None of %s passes the filter. Check the spelling and the letter case.", newest))
-	}
-	if rules.WithholdsDeletes() && !compacted && slices.ContainsFunc(values, func(v []byte) bool { return v == nil }) {
-		s.Doubts = append(s.Doubts, m.Source+": "+mirrortext.DeletesWithheld)
 	}
 	return s, err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
@@ -92,13 +91,11 @@ func (p *Plan) checkFilters(ctx context.Context, o *cli.Operator) error {
 		if old, exists := c.old.(*topicObject); exists {
 			was = old.Mirror.Filter.Proto()
 		}
-		local, config := schemas.Mirrored{Topic: x.Name, Kafka: true}, x.Overrides
+		local := schemas.Mirrored{Topic: x.Name, Kafka: true}
 		if source, ok := p.after[id{topicKind, x.Mirror.From}].(*topicObject); ok && x.Mirror.Inside() {
-			local, config = schemas.Mirrored{Topic: source.Name}, source.Overrides
-		} else if seen := x.seen.GetTopics(); len(seen) > 0 {
-			config = seen[0].GetConfig()
+			local = schemas.Mirrored{Topic: source.Name}
 		}
-		warnings, err := mirrors.Suits(ctx, o, local, strings.Contains(config["cleanup.policy"], "compact"), was, x.Mirror.Filter.Proto())
+		warnings, err := mirrors.Suits(ctx, o, local, was, x.Mirror.Filter.Proto())
 		if err != nil {
 			return x.Mirror.Faultf("filter", "%v", err)
 		}

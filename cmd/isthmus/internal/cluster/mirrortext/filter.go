@@ -125,16 +125,18 @@ func (f *Filter) Fields() string {
 	return strings.Join(parts, "; ")
 }
 
-// DeletesWithheld is said of a filter for which filter.Rules.WithholdsDeletes holds, unless its source is compacted.
-const DeletesWithheld = "a tombstone meets no condition on the value, so deletions are withheld and readers keep what the source has deleted. " +
-	"For changes from Debezium, use --envelope debezium, or debezium-full if the table has REPLICA IDENTITY FULL"
+// NeedsKeys reports whether the agents that copy a mirror read it too, because its filter judges deletes by its keys.
+func (m Mirror) NeedsKeys() bool {
+	rules, err := filter.Parse(m.Filter.Proto())
+	return err == nil && m.State == Following && m.Group != "" && rules.NeedsKeys()
+}
 
 // Counts says what a filter has done with the records that it could judge, since it was last changed.
 type Counts struct {
 	Passed  int64 `json:"passed"`
 	Failed  int64 `json:"failed_a_condition"`
 	Lacking int64 `json:"lacked_a_field"`
-	Deletes int64 `json:"withheld_tombstones"`
+	Deletes int64 `json:"withheld_tombstones"` // although readers may have their keys
 }
 
 func countsOf(c *mirrorpb.Counts) *Counts {
@@ -148,8 +150,11 @@ func (c *Counts) String() string {
 	if c == nil {
 		return "not counted yet"
 	}
-	return fmt.Sprintf("%s passed, %s failed a condition, %s lacked its field, %s withheld",
-		humanize.Comma(c.Passed), humanize.Comma(c.Failed), humanize.Comma(c.Lacking), words.CountOf(c.Deletes, "tombstone"))
+	text := fmt.Sprintf("%s passed, %s failed a condition, %s lacked its field", humanize.Comma(c.Passed), humanize.Comma(c.Failed), humanize.Comma(c.Lacking))
+	if c.Deletes > 0 {
+		text += ", " + words.CountOf(c.Deletes, "delete") + " withheld"
+	}
+	return text
 }
 
 // NothingPassed returns a warning if a filter has seen records and withheld them all, because that is how a typo in a condition shows.

@@ -63,13 +63,12 @@ type Mirror struct {
 	SourceMoves    bool     `json:"source_moves,omitempty"`           // the former source has got records in the last minutes
 	MissingSchemas []string `json:"missing_schemas,omitempty"`        // ids that records need, and that haven't come from the source
 
-	Counts           *Counts  `json:"counts,omitempty"` // nil: unknown
-	WithholdsDeletes bool     `json:"withholds_deletes,omitempty"`
-	FilterProblems   []string `json:"filter_problems,omitempty"`
-	FilterWarnings   []string `json:"filter_warnings,omitempty"`
-	NewFields        string   `json:"new_fields_warning,omitempty"` // only where a command has compared the schemas
-	Leaks            []string `json:"-"`                            // those of FilterWarnings that the command has found, and not the leader
-	SchemaProblem    string   `json:"schema_problem,omitempty"`     // why readers can't decode some records
+	Counts         *Counts  `json:"counts,omitempty"` // nil: unknown
+	FilterProblems []string `json:"filter_problems,omitempty"`
+	FilterWarnings []string `json:"filter_warnings,omitempty"`
+	NewFields      string   `json:"new_fields_warning,omitempty"` // only where a command has compared the schemas
+	Leaks          []string `json:"-"`                            // those of FilterWarnings that the command has found, and not the leader
+	SchemaProblem  string   `json:"schema_problem,omitempty"`     // why readers can't decode some records
 
 	Losses        []string    `json:"-"` // the tables and mirrors that a narrower filter would take records from for good
 	Readers       []string    `json:"readers,omitempty"`
@@ -105,7 +104,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		Paused: s.GetPaused(), Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
 		Filter: FilterOf(pb.GetSettings().GetFilter()).WithOlder(s.GetOlder()), Unreadable: s.GetMisfits(), SchemaProblem: s.GetSchemaProblem(),
-		Counts: countsOf(s.GetCounts()), WithholdsDeletes: s.GetWithholdsDeletes(), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
+		Counts: countsOf(s.GetCounts()), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
 		FailedOver: pb.GetFailedOver(), AnsweredMsAgo: s.AnsweredMsAgo, WidestGap: s.GetWidestGap(), BeyondGap: s.GetBeyondGap(),
 		Losses: s.GetRecopy().GetLosses(), SourceMoves: s.GetSourceMoves(), MissingSchemas: s.GetMissingSchemas(),
 	}

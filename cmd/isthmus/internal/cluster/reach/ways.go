@@ -217,7 +217,8 @@ func (m *Map) direct(group, share, name string) (all []Way) {
 	if g, ok := m.Longest(client.AccessGrant{Group: group, Share: share, Access: table.access, Topic: name}); ok || m.outlasts(table) {
 		all = append(all, m.way(Table, table, name, g))
 	}
-	if w, ok := m.AtBucket(group, share); ok {
+	// The role with which a group reads the keys of its own mirror gives it nothing that it hasn't written.
+	if w, ok := m.AtBucket(group, share); ok && (w.Maintains || m.mirrors[name].Group != group || !m.onlyForKeys(fetch)) {
 		w.Topic = name
 		all = append(all, w)
 	}
@@ -284,7 +285,35 @@ func (m *Map) outlasts(u use) bool {
 	_, granted := m.last[u]
 	byWorkers := u.access == controlpb.AccessTable && strings.HasPrefix(role, "arn:")
 	lacksKeys := u.access == controlpb.RoleFetch && m.Encrypts && !slices.Contains(m.Encryption[u.share].PlainReaders, u.group)
-	return role != "" && !m.closed[u] && !granted && !byWorkers && !lacksKeys
+	return role != "" && !m.closed[u] && !granted && !byWorkers && !lacksKeys && !m.onlyForKeys(u)
+}
+
+// ForKeys returns what groups need at the bucket to read the keys of the mirrors that they copy. These are no grants of the cluster: they
+// last as long as the group may write the mirror, and give its clients nothing.
+func (m *Map) ForKeys() (all []client.AccessGrant) {
+	for _, x := range m.Mirrors {
+		if g, needed := m.forKeys(x); needed {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+func (m *Map) forKeys(x mirrortext.Mirror) (_ client.AccessGrant, needed bool) {
+	writes, granted := m.Longest(client.AccessGrant{Group: x.Group, Share: x.Share, Access: controlpb.RoleProduce, Topic: x.Topic})
+	return client.AccessGrant{Group: x.Group, Share: x.Share, Access: controlpb.RoleFetch, Topic: x.Topic, Until: writes.Until}, granted && x.NeedsKeys()
+}
+
+// onlyForKeys reports whether a group has no grant for a use, and needs its role for the keys of a mirror.
+func (m *Map) onlyForKeys(u use) bool {
+	_, granted := m.last[u]
+	return !granted && u.access == controlpb.RoleFetch && slices.ContainsFunc(m.Mirrors, func(x mirrortext.Mirror) bool {
+		if x.Share != u.share || x.Group != u.group {
+			return false
+		}
+		_, needed := m.forKeys(x)
+		return needed
+	})
 }
 
 // Revoked returns when a group was revoked. That no longer counts once the group has a grant again, or while it needs none.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
@@ -94,6 +95,7 @@ records it deletes, and asks on a terminal.
 		if err := confirmChanges(ctx, o, s.cloud.Yes, needs, changes); err != nil {
 			return err
 		}
+		bucketroles.Of(o).Flags = s.cloud // a new condition may need a role to read the mirror's keys
 		var made mirrors.Made
 		if takeOver != nil {
 			if made, err = takeOver.Apply(o, s.cloud); err != nil {

@@ -53,7 +53,7 @@ gets a further minute to take effect.
 
 It needs admin rights, or ownership of both shares. For Kafka, an owner must be a group member. Only an admin creates a share.`,
 		Example: `  isthmus mirror create copy --from orders --share for-acme
-  isthmus mirror create --from orders --share for-acme --where tenant=acme --keep id,items.sku --hash @key --dry-run
+  isthmus mirror create --from orders --share for-acme --where tenant=acme --keep @key,id,items.sku --dry-run
   isthmus mirror create --from users --share for-acme --drop phone --hash email
   isthmus mirror create --from prod/orders,prod/carts --share shop
   isthmus mirror create --from 'eu/*' --share orders --new-topics mirror

@@ -118,9 +118,6 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if m.Filter != nil && m.Group != "" {
 		rows = append(rows, []any{"records", m.Counts})
 	}
-	if m.WithholdsDeletes {
-		rows = append(rows, []any{"deletes", mirrortext.DeletesWithheld})
-	}
 	if m.SchemaProblem != "" {
 		rows = append(rows, []any{"problem", m.SchemaProblem})
 	}
