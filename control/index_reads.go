@@ -149,7 +149,11 @@ func (s *State) EndOfEpoch(at topic.Partition, epoch uint32) (found uint32, end 
 		return epoch, topic.Offset(s.groups.nextRecord), true
 	}
 	found, last, some := p.endOfEpoch(&s.index.blocks, epoch)
-	for _, x := range s.mirrors.position(at.Topic, at.Index).GetFormerEpochs() {
+	former := s.mirrors.position(at.Topic, at.Index).GetFormerEpochs()
+	if n := len(former); n > 0 && former[n-1].GetEpoch() > epoch { // a mirror has erased the entry at which the epoch ended
+		last = 0
+	}
+	for _, x := range former {
 		if x.GetEpoch() > epoch {
 			break
 		}

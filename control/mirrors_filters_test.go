@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -61,8 +62,8 @@ func TestTheAuditCountsWhatAlterTrims(t *testing.T) {
 	b.equal(trims, "[20]")
 }
 
-func TestAFilteredMirrorStopsBeforeItIsCompacted(t *testing.T) {
-	b := newMirrorBed(t)
+func TestUnderEarlierRulesAFilteredMirrorStopsBeforeItIsCompacted(t *testing.T) {
+	b := newMirrorBedWith(t, base.RecopyRules-1)
 	compact := map[string]string{"cleanup.policy": "compact"}
 	b.ok(b.creation("whole", "orders", "acme"))
 	for _, c := range [][3]string{{"copy", "orders", "acme"}, {"earlier", "orders", "acme"}, {"carts", "carts", "acme"}, {"second", "whole", "more"}} {
@@ -189,7 +190,7 @@ func TestAnOlderAgentsRowBringsAllSchemasThatItsRecordsCanName(t *testing.T) {
 		{keeping("json", "@key"), "3"},
 		{&mirrorpb.Filter{Format: "json", Hash: []string{"@key"}}, ""},
 	} {
-		b := newMirrorBed(t)
+		b := newMirrorBedWith(t, base.RecopyRules-1) // later, such an agent gets no new filter
 		b.write("orders", 100)
 		b.ok(b.filtered("before", "orders", "acme", c.filter))
 		b.ok(b.creation("second", "before", "more"))
@@ -226,8 +227,8 @@ func TestAMirrorSaysThatItsValuesArePlainJSON(t *testing.T) {
 	}
 }
 
-func TestAFirstFilterNeedsATrimIfCompactionHasOvertakenIt(t *testing.T) {
-	b := newMirrorBed(t)
+func TestUnderEarlierRulesAFirstFilterNeedsATrimIfCompactionHasOvertakenIt(t *testing.T) {
+	b := newMirrorBedWith(t, base.RecopyRules-1)
 	b.ok(b.creation("copy", "orders", "acme"))
 	b.ok(b.creation("other", "orders", "acme"))
 	b.ok(&controlpb.AlterTopicConfigCommand{Id: b.id("orders"), Config: map[string]string{"cleanup.policy": "compact"}})

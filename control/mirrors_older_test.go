@@ -31,7 +31,7 @@ func (b *mirrorBed) widen(parts ...string) {
 
 func TestAMirrorKnowsOfRecordsFromBeforeANarrowerFilter(t *testing.T) {
 	const none = mirrorpb.Older_OLDER_UNSPECIFIED
-	b := newCopiedBed(t, Rules)
+	b := newCopiedBed(t, base.PartnerRules)
 	b.widen("a", "b", "c")
 	b.hasOlder(none)
 	b.ok(b.refilter("copy", keeping("json", "a"), false))
@@ -55,7 +55,7 @@ func TestAMirrorThatWasAlteredUnderEarlierRulesMayHaveOlderRecords(t *testing.T)
 	b.ok(&controlpb.ElectCommand{Term: 2, Rules: Rules})
 	b.widen("a", "b")
 	b.hasOlder(mirrorpb.Older_OLDER_POSSIBLE)
-	b.ok(b.refilter("copy", keeping("json", "a", "b"), true))
+	b.ok(b.altering("copy", func(q *controlpb.AlterMirror) { q.HidesNothing, q.History = true, true }, "a", "b"))
 	b.hasOlder(mirrorpb.Older_OLDER_UNSPECIFIED)
 }
 

@@ -45,7 +45,7 @@ func newMirrorBedWith(t *testing.T, rules uint32) *mirrorBed {
 	}
 	b.ok(&controlpb.CreateTopicCommand{Name: "orders", Id: b.newID(), Share: "default", Partitions: 1})
 	b.logIn("export", controlpb.RoleProduce, controlpb.RoleMirror)
-	t.Cleanup(func() { compareStates(t, "at the end", b.State, restored(t, snapshotOf(t, b.State), testLimits())) })
+	t.Cleanup(func() { compareStates(t, "at the end", b.State, restored(t, snapshotOf(t, b.State), b.limits)) })
 	return b
 }
 

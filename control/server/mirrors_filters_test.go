@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
@@ -101,33 +102,50 @@ func TestARefusedFilterNamesTheCause(t *testing.T) {
 	wantRefusal(t, inside, w.op.ChangeMirror(ctx, inside), "need their keys")
 }
 
-func TestACompactedMirrorKeepsNoRowThatNothingWouldReplace(t *testing.T) {
+func TestTheLeaderTellsWhichChangesHideOrWiden(t *testing.T) {
 	t.Parallel()
 	w, ctx := newPartners(t).withMirror().withGrantFor("copy"), t.Context()
 	hashed := func(where string) *mirrorpb.Filter { return filterOf("json", where, "id", "@key") }
 	for i, c := range []struct {
-		was, next *mirrorpb.Filter
-		want      string
+		was, next     *mirrorpb.Filter
+		hides, widens bool
 	}{
-		{nil, filterOf("json", "", "@key id", ""), ""},
-		{filterOf("", "@key=a", "", ""), filterOf("json", "@key=a", "@key id", ""), ""},
-		{hashed("tenant=a"), hashed("tenant in a,b"), ""},
-		{hashed("tenant=a"), hashed(""), ""},
-		{filterOf("json", "", "@key", "id"), withFingerprint(filterOf("json", "", "@key", "id"), otherFingerprint), ""},
-		{nil, hashed(""), "other keys"},
-		{nil, hashed(""), "isthmus mirror alter with --trim"}, // apply has no such flag
-		{hashed(""), nil, "other keys"},
-		{nil, filterOf("", "@key=a", "", ""), "other keys"},
-		{hashed(""), withFingerprint(hashed(""), otherFingerprint), "another secret"},
-		{hashed(""), hashed("@header.tenant=a"), "exclude records"},
-		{hashed("tenant in a,b"), hashed("tenant=a"), "exclude records"},
-		{hashed("tenant=a"), hashed("tenant=a and total>5"), "exclude records"},
+		{nil, filterOf("json", "", "@key id", ""), true, false},
+		{hashed("tenant=a"), hashed("tenant in a,b"), false, true},
+		{hashed("tenant in a,b"), hashed("tenant=a"), true, false},
+		{hashed("tenant=a"), hashed("tenant=a and total>5"), true, true},
+		{hashed(""), withFingerprint(hashed(""), otherFingerprint), true, false},
+		{hashed(""), nil, true, true}, // no tombstone would delete the hashed keys
+		{filterOf("json", "", "@key", "id"), filterOf("json", "", "@key id", ""), false, true},
 	} {
-		compacted, other := fmt.Sprint("compacted-", i), fmt.Sprint("other-", i)
-		must(t, w.op.ChangeMirror(ctx, ofKafka(compacted, "compact", c.was)), w.op.ChangeMirror(ctx, ofKafka(other, "delete", c.was)))
-		wantRefusal(t, c, w.op.ChangeMirror(ctx, refiltered(compacted, c.next, false)), c.want)
-		must(t, w.op.ChangeMirror(ctx, refiltered(compacted, c.next, true)), w.op.ChangeMirror(ctx, refiltered(other, c.next, false)))
+		if hides, widens := filter.Compare(c.was, c.next); hides != c.hides || (widens != nil) != c.widens {
+			t.Errorf("%v: got %t and %v", c, hides, widens)
+		}
+		name := fmt.Sprint("compacted-", i)
+		must(t, w.op.ChangeMirror(ctx, ofKafka(name, "compact", c.was)), w.op.ChangeMirror(ctx, refiltered(name, c.next, false)))
+		w.node.service.node.Peek(func(st *control.State) {
+			x, _ := st.TopicByName(name)
+			if m := st.MirrorOf(x.ID); (m.GetNarrowed() != 0) != c.hides {
+				t.Errorf("%v: got %v", c, m)
+			}
+		})
 	}
+}
+
+func TestRecordsAreNotErasedWhileTheirKafkaIsSilent(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror().withGrantFor("copy"), t.Context()
+	must(t, w.op.ChangeMirror(ctx, ofKafka("part", "delete", filterOf("json", "", "id total", ""))))
+	span := &mirrorpb.Span{Offsets: 1, Next: 1, FromEpoch: -1, Epoch: -1, Version: 1}
+	w.node.service.node.Peek(func(st *control.State) {
+		w.topics["part"], _ = st.TopicByName("part")
+		span.Incarnation = st.Meta().Incarnation
+	})
+	if code := w.writeSpans("hidden-export", "part", []*mirrorpb.Span{span}); code != 0 {
+		t.Fatal(code)
+	}
+	wantRefusal(t, "a narrower filter", w.op.ChangeMirror(ctx, refiltered("part", filterOf("json", "", "id", ""), false)), "doesn't answer")
+	must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("json", "", "id", ""), true)))
 }
 
 // withUnreadable gives the mirror part a hidden condition, three unreadable records, and five missed offsets.
@@ -308,27 +326,26 @@ func (c meddling) Done() <-chan struct{} { c.meddle(); return c.Context.Done() }
 
 func TestI10AFilterThatKeepsChangingStopsNoComparisons(t *testing.T) {
 	t.Parallel()
-	w, ctx := newPartners(t).withMirror().withGrantFor("part"), t.Context()
-	id := w.register("rival", "hidden-source-value", avro("Order", "total", "voucher"))
-	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", ""))))
-	w.copyFirst("part", id)
-	var u registry.Unread
-	w.node.service.node.Peek(func(st *control.State) {
-		page, _, _ := st.SchemasFor(access.Caller{Admin: true}, "", func(int) {}).Topics(&controlpb.ListTopicSchemasRequest{Topic: "part"}, 0)
-		part, _ := st.TopicByName("part")
-		u = registry.Unread{Topic: &part, Text: page[0].LatestText}
-	})
 	for _, most := range []int32{30, 1} { // a single change leaves the old filter's words as the last that were sent
-		must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", "", "total", ""), false)))
+		w, ctx := newPartners(t).withMirror().withGrantFor("part"), t.Context()
+		id := w.register("rival", "hidden-source-value", avro("Order", "total", "voucher"))
+		must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "total<1", "total", ""))))
+		w.copyFirst("part", id)
+		var u registry.Unread
+		w.node.service.node.Peek(func(st *control.State) {
+			page, _, _ := st.SchemasFor(access.Caller{Admin: true}, "", func(int) {}).Topics(&controlpb.ListTopicSchemasRequest{Topic: "part"}, 0)
+			part, _ := st.TopicByName("part")
+			u = registry.Unread{Topic: &part, Text: page[0].LatestText}
+		})
 		var changes atomic.Int32
 		must(t, w.node.service.compare(meddling{ctx, func() {
-			if n := changes.Add(1); n <= most {
-				must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", fmt.Sprint("total=", n), "voucher", ""), false)))
+			if n := changes.Add(1); n <= most { // each is wider, so that the mirror keeps its record and schema
+				must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", fmt.Sprint("total<", n+1), "total voucher", ""), false)))
 			}
 		}}, u))
 		if changes.Load() >= 30 {
 			t.Fatal("the comparison went on for as long as the filter changed")
 		}
-		eventually.True(t, "the words are those of the last filter", func() bool { return strings.TrimSpace(w.wordsOf("part")) == "voucher" })
+		eventually.True(t, "the words are those of the last filter", func() bool { return strings.Contains(w.wordsOf("part"), "voucher") })
 	}
 }

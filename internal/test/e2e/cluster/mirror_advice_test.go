@@ -80,23 +80,10 @@ func TestTheAdviceOfMirrorCommandsWorks(t *testing.T) {
 	t.Parallel()
 	shop, acme, _ := afterJoining(t, "--where tenant=Acme --keep id,total")
 	shop.awaitsWords("mirror describe orders-for-acme", "isthmus invite create acme --topic orders --where tenant=Acme --keep id,total")
-	shop.pastes(shop.saysAll("mirror alter orders-for-acme --where tenant=acme --yes", 0), "revoke|invite", 2)
+	shop.runs("mirror alter orders-for-acme --where tenant=acme --yes", "No record has passed so far")
 	acme.awaitsWords("consume orders-for-acme", `{"id":1,"total":30}`)
-	shop.runs("grant list --group acme", "2099-04-02T12:00:00Z")
 
-	said := shop.saysAll("mirror alter orders-for-acme --keep id -o json", 0)
-	if !strings.Contains(said, `"older_records":"present"`) {
-		t.Error("alter hides the older records")
-	}
-	shop.runs("mirror describe orders-for-acme", "keeps id; older records show more")
-	shop.pastes(said, "revoke|invite", 2)
-	acme.awaitsWords("consume orders-for-acme", `{"id":1}`)
-	shop.pastes(shop.saysAll("mirror alter orders-for-acme --where tenant=acme --where id=2 --yes", 0), "mirror alter", 1)
-	if said := shop.saysAll("mirror alter orders-for-acme --freshness 2s -o json", 0); strings.Contains(said, "older") {
-		t.Error("the trim has left older records")
-	}
-
-	said = shop.saysAll("mirror delete orders-for-acme", 0)
+	said := shop.saysAll("mirror delete orders-for-acme", 0)
 	if !strings.Contains(said, "can be restored until") || !strings.Contains(said, "group acme keeps its grant") {
 		t.Error("delete doesn't say what stays")
 	}
@@ -108,10 +95,10 @@ func TestTheAdviceOfMirrorCommandsWorks(t *testing.T) {
 	shop.runs("topic create users --config cleanup.policy=compact")
 	shop.types(`{"id":1,"tenant":"acme"}`+"\n", "produce users --key-field id", 0)
 	shop.runs("mirror create --from users --share out --keep id --hash @key --wait 1m --yes")
-	shop.pastes(shop.saysAll("mirror alter users-out --where tenant=acme --yes", 1), "mirror (?:delete|create)", 2)
+	shop.runs("mirror alter users-out --where tenant=acme --yes")
 	shop.awaitsWords("consume users-out", `{"id":1}`)
 	shop.pastes(shop.saysAll("mirror delete users-out", 0), "topic delete", 1)
-	if said := shop.runs("topic list --deleted"); strings.Count(said, "users-out") != 1 { // the first one stays
+	if said := shop.runs("topic list --deleted"); strings.Contains(said, "users-out") {
 		t.Errorf("the advice hasn't purged the mirror:\n%s", said)
 	}
 }
