@@ -176,3 +176,16 @@ func (c *Condition) Judge(v Value) (holds, ok bool) {
 func (c Condition) Implies(other Condition) bool {
 	return c.operator == other.operator && c.values.within(other.values)
 }
+
+// InRangeOf reports whether both conditions set a bound on the same side, and that of other admits all numbers that c does.
+func (c Condition) InRangeOf(other Condition) bool {
+	if !c.orders() || c.operator[0] != other.operator[0] {
+		return false
+	}
+	bound, otherBound := exactly(c.values.first.text), exactly(other.values.first.text)
+	if bound == nil || otherBound == nil {
+		return false
+	}
+	side := "<=>"[bound.Cmp(otherBound)+1]
+	return side == c.operator[0] || (side == '=' && len(c.operator) <= len(other.operator))
+}

@@ -115,3 +115,15 @@ func TestAListImpliesALongerOne(t *testing.T) {
 		}
 	}
 }
+
+func TestARangeIsWithinAWiderOne(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"a>=100", "a>=50"}: true, {"a>50", "a>=50.0"}: true, {"a<1", "a<2"}: true,
+		{"a>=50", "a>50"}: false, {"a>=50", "a>=100"}: false, {"a<1", "a>0"}: false, {"a=1", "a=1"}: false,
+	} {
+		c, _ := ParseCondition(pair[0])
+		if other, _ := ParseCondition(pair[1]); c.InRangeOf(other) != want {
+			t.Errorf("%q: want %t", pair, want)
+		}
+	}
+}

@@ -311,14 +311,6 @@ func (r *Rules) impliesKeyConditions(other *Rules) bool {
 	return other == nil || !slices.ContainsFunc(other.conditions, func(c condition) bool { return c.about.Key && !r.implies(c) })
 }
 
-// Implies reports whether all records that meet the rules' conditions meet those of other.
-func (r *Rules) Implies(other *Rules) bool {
-	if r != nil && slices.ContainsFunc(other.conditions, condition.onValue) && (r.format != other.format || (r.envelope == nil) != (other.envelope == nil)) {
-		return false
-	}
-	return !slices.ContainsFunc(other.conditions, func(c condition) bool { return !r.implies(c) })
-}
-
 func (r *Rules) implies(wider condition) bool {
 	return r != nil && slices.ContainsFunc(r.conditions, func(c condition) bool { return c.narrows(wider) })
 }
@@ -350,7 +342,8 @@ func (r *Rules) within(limit *Rules, conditionsTell bool) error {
 		return errors.New("it lets whole records pass")
 	}
 	for _, c := range limit.conditions {
-		if !r.implies(c) {
+		inRange := func(own condition) bool { return own.about.equal(c.about) && own.InRangeOf(c.Condition) }
+		if !r.implies(c) && (conditionsTell || !slices.ContainsFunc(r.conditions, inRange)) { // a tighter bound tells more of a hidden field
 			return fmt.Errorf("it lacks the condition on %s", c.Field)
 		}
 	}

@@ -58,9 +58,9 @@ func TestThePageAboutFilters(t *testing.T) {
 
 	d.followsMirrors(changed)
 	d.runs("mirror describe orders-for-acme", "records where tenant=acme; keeps id; hashes customer.id")
-	eventually.True(t, "the trim has deleted the record", func() bool { return partner.runs("consume orders-for-acme") == "" })
+	partner.gets("consume orders-for-acme", `{"id":1,"customer":{"id":"`)
 	d.types("", "mirror alter orders-for-acme --remove-filter", 1, "it has no filter", "--yes")
-	d.runs("mirror alter orders-for-acme --remove-filter --keep * --yes", "* includes future fields", "stays, unless you add --trim")
+	d.runs("mirror alter orders-for-acme --remove-filter --keep * --yes", "* includes future fields", "applies from now on")
 }
 
 func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
@@ -101,7 +101,7 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 	d.runs("grant create --group g --access read --topic orders")
 	d.runs("grant create --group g --access read --topic orders --keep id --yes", "Its clients must switch to the topic orders-for-g")
 	d.runs("mirror create --from users --share x --where @key=1 --wait 0")
-	d.types("", "mirror alter users-x --where @key=2 --yes", 1, "--trim")
+	d.types("", "mirror alter users-x --where @key=2 --history --trim", 2, "choose one")
 }
 
 func TestADryRunShowsRecordsBeforeAndAfter(t *testing.T) {

@@ -160,10 +160,10 @@ func (w *intentWorld) confirmations(x wish) (flags []string) {
 	if !old.copied || x.unconfirmed || x.verb == renew {
 		return nil
 	}
-	if x.verb == remove || old.showsMoreThan(x.cut) {
+	if x.verb == remove {
 		flags = append(flags, "--delete-records")
 	}
-	if x.verb == give && (x.showsMoreThan(old.cut) || x.where() != old.where()) { // a new condition tells something of a hidden field
+	if x.verb == give && (x.showsMoreThan(old.cut) || x.where() != old.where() || (old.widened && old.showsMoreThan(x.cut))) { // a new condition tells something of a hidden field
 		flags = append(flags, "--widen-filters")
 	}
 	return flags

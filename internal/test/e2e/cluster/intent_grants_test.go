@@ -111,9 +111,6 @@ func changesOnlyTheFilter(w *intentWorld, x wish) bool {
 
 func (w *intentWorld) alterMirror(x wish) bool {
 	args := slices.Concat([]string{"mirror", "alter", w.topicOf(x.topic, true).name, "--remove-filter", "--yes"}, w.flags(wish{cut: x.cut}))
-	if w.model().terms[x.topic].showsMoreThan(x.cut) {
-		args = append(args, "--trim")
-	}
 	return w.run(args...)
 }
 

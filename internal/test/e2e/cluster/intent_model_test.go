@@ -77,7 +77,8 @@ type topicTerm struct {
 	tableOnly     bool
 	end           int
 	marks         []string // of the records that it includes so far
-	used          bool     // a record has ever passed
+	used          bool     // a record has passed since its history was copied
+	widened       bool     // since then
 	hadTable      bool
 }
 
@@ -119,7 +120,7 @@ type wish struct {
 	end           int    // 0: not said
 	empty         string // an option whose value is empty, as from an unset variable
 	withAccount   bool   // says who may join, and changes no term
-	unconfirmed   bool   // without the flags that allow deleting records and showing more
+	unconfirmed   bool   // without the flags that allow showing more
 }
 
 func (m intent) withRecords(records []markedRecord) intent {
@@ -188,24 +189,21 @@ func (m *intent) give(x wish) (granted bool) {
 	history := m.records
 	if had && old.copied == x.copied {
 		t.table, t.hadTable = t.table || old.table, old.hadTable
-		if inUse := old.hadTable || (m.joined && old.used); inUse {
-			history, t.used = nil, old.used
-			if !old.showsMoreThan(x.cut) {
-				t.marks = old.marks
-			}
+		inUse := old.used && (old.hadTable || m.joined)
+		if sameFilter := !x.showsMoreThan(old.cut); !old.showsMoreThan(x.cut) && (inUse || sameFilter) { // otherwise the history is copied again
+			history, t.used, t.marks, t.widened = nil, old.used, old.marks, old.widened || !sameFilter
 		}
 	}
 	t.hadTable = t.hadTable || t.table
 	m.set(x.topic, t, history)
-	changesFilter := old.copied && (old.showsMoreThan(x.cut) || x.showsMoreThan(old.cut))
-	return !x.unconfirmed || !changesFilter
+	return !x.unconfirmed || !old.copied || !x.showsMoreThan(old.cut)
 }
 
 // rebuilt returns the same terms in a cluster that has no records yet.
 func (m intent) rebuilt() intent {
 	m.terms, m.records, m.everCopied = maps.Clone(m.terms), nil, nil
 	for topic, t := range m.terms {
-		t.marks, t.used = nil, false
+		t.marks, t.used, t.widened = nil, false, false
 		m.terms[topic] = t
 	}
 	return m

@@ -71,7 +71,7 @@ var intentDecks = map[string][]card{
 	},
 	"files": {
 		{addDirect, byFile}, {joinCluster, byCommand},
-		{replace, byFile}, {addFiltered, byFile}, {narrow, unconfirmed(byFile)}, {narrow, byFile}, {widen, unconfirmed(byFile)}, {widen, byFile},
+		{replace, byFile}, {addFiltered, byFile}, {narrow, byFile}, {widen, unconfirmed(byFile)}, {widen, byFile},
 		{addTable, byFile}, {renewOne, byFile}, {narrow, beforeStaleFile}, {revokeAll, beforeStaleFile},
 		{undoRevoke, byCommand}, {removeOne, byFile}, {removeOne, beforeStaleFile},
 	},

@@ -228,7 +228,11 @@ func (p *Plan) planChange(ctx context.Context, m mirrortext.Mirror, change *cont
 	refilters := !proto.Equal(was, next)
 	p.noteFilter(m.Source, m.Filter, next)
 	// Until a partner has joined, "from now on" is the same as from the start. An interrupted plan may have made the mirror before its invitation.
-	unjoined := p.Before.Invited || (!p.knowsPartner() && p.was.Rights.SeesAll())
+	_, hasTable, err := p.O.Client.Table(ctx, m.Topic) // which it can query without joining
+	if err != nil {
+		return err
+	}
+	unjoined := !hasTable && (p.Before.Invited || (!p.knowsPartner() && p.was.Rights.SeesAll()))
 	old, err := mirrors.PlanOldRecords(s, change, hasOlder || (refilters && unjoined))
 	if err != nil {
 		return err
