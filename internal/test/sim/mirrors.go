@@ -226,7 +226,12 @@ func (m *mirrors) catchUp() {
 	a := m.agents[0]
 	a.report(nil)
 	m.check()
-	for a.read(); len(a.rows) > 0; {
+	hadKeys := a.keys.Keys != nil
+	if a.read(); !hadKeys && a.keys.Keys != nil {
+		a.report(nil)
+		a.read()
+	}
+	for len(a.rows) > 0 {
 		a.commit()
 	}
 	a.report(a.builder.TakeGap())

@@ -25,6 +25,8 @@ type mirrorAgent struct {
 	builder *rows.Builder
 	rows    []rows.Row         // in flight
 	began   *mirrorpb.Position // of the builder
+	keys    agentKeys
+	built   map[*mirrorpb.Span]bool // the rows that the builder has made
 }
 
 func (a *mirrorAgent) step() {
@@ -82,7 +84,8 @@ func (a *mirrorAgent) report(gap *mirrorpb.Span) {
 		Checksum: at.GetChecksum(),
 	}
 	if m.filter != nil {
-		c.Filter = m.filter.real(x)
+		c.Filter, a.built = m.filter.real(x), map[*mirrorpb.Span]bool{}
+		a.replayKeys(&c)
 	}
 	if a.builder, a.began = rows.NewBuilder(c), at; a.differs() {
 		a.stop("restored")
@@ -156,7 +159,11 @@ func (a *mirrorAgent) read() {
 		a.skip()
 	}
 	if !m.w.chance(0.2) {
-		a.rows = append(a.rows, a.builder.Take()...)
+		for _, r := range a.builder.Take() {
+			if a.rows = append(a.rows, r); m.filter != nil {
+				a.built[r.Span] = true
+			}
+		}
 	}
 }
 
@@ -168,7 +175,7 @@ func (a *mirrorAgent) continues(from int64) bool {
 // sift filters an answer. At times it has little room, is stopped, or shares the answer with the other agent, as mirrors of one source do.
 func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 	w := a.m.w
-	var builders []*rows.Builder
+	var agents []*mirrorAgent
 	var sieves []*rows.Sieve
 	for _, x := range a.m.agents {
 		if x == a || (w.chance(0.2) && x.continues(a.builder.Next())) {
@@ -176,7 +183,7 @@ func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 			if w.chance(0.3) {
 				room = w.rng.Int64N(100)
 			}
-			builders, sieves = append(builders, x.builder), append(sieves, x.builder.Sieve(room))
+			agents, sieves = append(agents, x), append(sieves, x.builder.Sieve(room))
 		}
 	}
 	rows.Sift(p, sieves, a.m.filter.checker, filter.Schemas{}, func() { // no record names a schema
@@ -186,7 +193,10 @@ func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 		}
 	})
 	for i, s := range sieves {
-		if _, err := builders[i].AddSifted(s); err != nil {
+		if w.chance(0.05) { // as if the answer had come too late
+			continue
+		}
+		if _, err := agents[i].builder.AddSifted(s); err != nil && !agents[i].waitsForKeys(err) {
 			w.violated("a sound answer can't be filtered: %v", err)
 		}
 		if s.Full() {
@@ -202,7 +212,12 @@ func (a *mirrorAgent) commit() {
 	}
 	switch m.commit(&a.session, r.Partition, r.Batches, a.written(r.Span)).Code {
 	case 0:
-		m.w.saw("mirrored")
+		if m.w.saw("mirrored"); m.filter != nil {
+			m.filter.notePlaced(r)
+			if !m.w.chance(0.1) { // or else the answer is lost
+				a.keysPlaced(r)
+			}
+		}
 	case mirroring.Stale:
 		m.w.saw("stale row")
 	}

@@ -23,6 +23,7 @@ type mirrorFacts struct {
 	next, misfits int64          // of a filtered mirror, at the last check
 	emptied       int64          // its end when it was last trimmed for a new filter
 	erased        []mirrorRecord // what it had then
+	placed        []mirrorRecord // all records that it has ever got
 }
 
 type mirrorEnd struct {
@@ -136,14 +137,18 @@ func (m *mirrors) check() {
 	} else if m.filter == nil && mirror.end != at.GetNext() {
 		w.violated("I16: the mirror ends at %d, and has examined all before %d", mirror.end, at.GetNext())
 	}
-	var want []mirrorRecord
+	var want, copied []mirrorRecord
 	if !slices.ContainsFunc(histories, func(all []mirrorRecord) bool {
 		if want = recordsBetween(all, max(mirror.start, deleted), at.GetNext()); m.filter != nil {
+			copied = want
 			want, _ = m.filter.expected(want)
+			want = m.filter.withDeletes(want, has, mirror.start)
 		}
 		return slices.Equal(has, want)
 	}) {
 		w.violated("I16: from %d to %d the mirror has %v, and its source %v", mirror.start, at.GetNext(), has, want)
+	} else if m.filter != nil {
+		m.filter.checkTable(has, copied)
 	}
 	m.checkStop(&mirror)
 	m.checkStart(mirror.start, deleted, at.GetMissed() > m.facts.missed)

@@ -2,11 +2,14 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -21,18 +24,20 @@ import (
 type mirrorFilter struct {
 	m       *mirrors
 	keyed   bool // the filter takes the source for a compacted one
+	key     keyUse
 	events  map[string]mirrorEvent
 	allowed map[allowedRecord]bool // what each version so far may make of each record so far
 	newest  uint32                 // of those versions. A restore doesn't set it back
 	checker *record.Checker
 }
 
-// mirrorEvent is a record of the source, which events has by its value.
+// mirrorEvent is a record of the source, which events has by its value, or a tombstone by its key.
 type mirrorEvent struct {
-	id    int
-	key   string
-	class byte
-	flaw  int
+	id      int
+	key     string
+	class   byte
+	flaw    int
+	deleted bool // it is a tombstone
 }
 
 type allowedRecord struct {
@@ -57,34 +62,44 @@ const (
 var mirrorSecret = filter.Secret("thirty-two bytes that agents have")
 
 func newMirrorFilter(m *mirrors) *mirrorFilter {
-	return &mirrorFilter{
+	f := &mirrorFilter{
 		m: m, keyed: m.w.chance(0.4), events: map[string]mirrorEvent{}, allowed: map[allowedRecord]bool{}, newest: 1, checker: record.NewChecker(1<<20, 1),
 	}
+	if f.key = keyUse(m.w.rng.IntN(3)); f.keyed && f.key == keyDropped {
+		f.key = keyShown
+	}
+	return f
 }
 
 // version returns a version of the filter. It differs from the one before in a class of records, and in a field.
 func (f *mirrorFilter) version(v uint32) *mirrorpb.Filter {
 	x := &mirrorpb.Filter{Format: filter.JSON, Where: []string{fmt.Sprintf("class!=%c", classes[v%3])}, Keep: []string{"id", fmt.Sprint("f", v%2)}}
-	if f.keyed {
+	switch f.key {
+	case keyShown:
+		x.Where, x.Keep = append(x.Where, "@key!="+foreignKey), append(x.Keep, "@key")
+	case keyHashed:
 		x.Where, x.Hash, x.SecretFingerprint = append(x.Where, "@key!="+foreignKey), []string{"@key"}, mirrorSecret.Fingerprint()
+	case keyDropped:
 	}
 	return x
 }
 
-// apply is the model of a version. passed has neither offset nor time.
+// apply is the model of a version. passed has neither offset nor time. If it is a tombstone, the mirror must have its key too.
 func (f *mirrorFilter) apply(v uint32, e mirrorEvent) (passed *mirrorRecord, misfit bool) {
-	if f.keyed && e.key == foreignKey {
+	if (f.key != keyDropped && e.key == foreignKey) || (f.key == keyDropped && e.deleted) {
 		return nil, false
 	}
-	holds := e.class != classes[v%3]
+	holds := e.class != classes[v%3] && !e.deleted
 	misfit = e.flaw != 0 && (e.flaw != idIsObject || holds)
 	var out mirrorRecord
 	if holds && !misfit {
 		out.value = fmt.Sprintf(`{"id":%d,"f%d":%[2]d}`, e.id, v%2)
-	} else if !f.keyed {
+	} else if !f.keyed && !e.deleted {
 		return nil, misfit
 	}
-	if f.keyed {
+	if f.key == keyShown {
+		out.key = e.key
+	} else if f.key == keyHashed {
 		mac := hmac.New(sha256.New, mirrorSecret.Key(mirrorName, 1))
 		mac.Write([]byte(e.key))
 		out.key = fmt.Sprintf("%.16x", mac.Sum(nil))
@@ -102,7 +117,10 @@ func (f *mirrorFilter) allow(v uint32, e mirrorEvent) {
 func (f *mirrorFilter) fill(o *recordtest.Options, n int) {
 	o.Pairs, o.Headers = nil, nil
 	for rng := f.m.w.rng; len(o.Pairs) < n; {
-		e := mirrorEvent{id: f.m.number(), key: fmt.Sprint(planted, "-", rng.IntN(5)), class: classes[rng.IntN(3)]}
+		e := mirrorEvent{id: f.m.number(), key: fmt.Sprint(planted, "-", rng.IntN(7)), class: classes[rng.IntN(3)], deleted: rng.IntN(5) == 0}
+		if f.key == keyShown && e.key != foreignKey {
+			e.key = strings.TrimPrefix(e.key, planted)
+		}
 		id, class, end := fmt.Sprint(e.id), fmt.Sprintf(`"%c"`, e.class), "}"
 		switch e.flaw = rng.IntN(20); e.flaw {
 		case cutOff:
@@ -117,8 +135,11 @@ func (f *mirrorFilter) fill(o *recordtest.Options, n int) {
 			e.flaw = 0
 		}
 		value := fmt.Sprintf(`{"id":%s,"class":%s,"f0":0,"f1":1,"mail":"%s%d"%s`, id, class, planted, e.id, end)
+		if e.deleted {
+			value, e.flaw = "", 0
+		}
 		o.Pairs, o.Headers = append(o.Pairs, recordtest.Pair{Key: e.key, Value: value}), append(o.Headers, []recordtest.Pair{{Key: planted, Value: planted}})
-		f.events[value] = e
+		f.events[cmp.Or(value, e.key)] = e
 		for v := range f.newest {
 			f.allow(v+1, e)
 		}
@@ -141,6 +162,9 @@ func (f *mirrorFilter) real(x *mirrorpb.Mirror) *filter.Filter {
 // change gives the mirror the next version, and sometimes deletes what it has.
 func (f *mirrorFilter) change() {
 	m, trim := f.m, f.m.w.chance(0.3)
+	if !trim && m.state.MirrorStatus(access.Rights{Admin: true}, mirrorName, m.w.unix()).GetRecopy().GetNothingPassed() {
+		return // it would copy again
+	}
 	m.w.saw("filter changed")
 	m.facts.changes = append(slices.Clip(m.facts.changes), m.position().GetNext())
 	v := uint32(1 + len(m.facts.changes))
@@ -154,7 +178,7 @@ func (f *mirrorFilter) change() {
 		m.w.saw("filter changed with a trim")
 		m.facts.emptied, m.facts.erased = m.facts.last.end, m.facts.last.committed(m.w)
 	}
-	q := &controlpb.AlterMirror{Topic: mirrorName, Settings: m.settings(v), Trim: trim}
+	q := &controlpb.AlterMirror{Topic: mirrorName, Settings: m.settings(v), Trim: trim, HidesNothing: true}
 	m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: q}}))
 }
 
@@ -162,7 +186,7 @@ func (f *mirrorFilter) change() {
 func (f *mirrorFilter) expected(source []mirrorRecord) (all []mirrorRecord, misfits int64) {
 	for _, r := range source {
 		changes, _ := slices.BinarySearch(f.m.facts.changes, r.offset+1)
-		passed, misfit := f.apply(1+uint32(changes), f.events[r.value])
+		passed, misfit := f.apply(1+uint32(changes), f.events[cmp.Or(r.value, r.key)])
 		if misfit {
 			misfits++
 		}

@@ -75,8 +75,8 @@ var filterMutants = []Mutant{
 	},
 	{
 		Name: "write no tombstone for a record that fails", Breaks: "a compacted mirror loses a key whose record fails a condition",
-		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "if v.Passed = r.tombstone(f);", New: "if $on && v.Unreadable == \"\" {\nreturn *v, nil\n}\nif v.Passed = r.tombstone(f);",
+		File: "internal/mirroring/filter/deletes.go", In: "(*Reader).judgeDelete", Seeds: 200,
+		Old: "|| f.compacted) ||", New: "|| f.compacted && !($on && v.Unreadable == \"\")) ||",
 	},
 	{
 		Name: "write no tombstone for a misfit", Breaks: "a compacted mirror loses a key whose record is a misfit",
@@ -86,8 +86,48 @@ var filterMutants = []Mutant{
 	},
 	{
 		Name: "write a tombstone for another's key", Breaks: "I17: a key that fails a condition leaves no trace",
-		File: "internal/mirroring/filter/filter.go", In: "(*Reader).tombstone", Seeds: 200,
+		File: "internal/mirroring/filter/deletes.go", In: "(*Reader).keyMayPass", Seeds: 200,
 		Old: "; !holds", New: "; !holds && !$on",
+	},
+	{
+		Name: "withhold the tombstones of the source", Breaks: "I16: a partner's table loses the rows that the source has deleted",
+		File: "internal/mirroring/filter/deletes.go", In: "(*Reader).judgeDelete", Seeds: 200,
+		Old: "!(v.isTombstone ||", New: "!(v.isTombstone && !$on ||",
+	},
+	{
+		Name: "pass the deletes of all tenants", Breaks: "I17: a delete passes only if the mirror has its key",
+		File: "internal/mirroring/filter/deletes.go", In: "(*Filter).Decide", Seeds: 200,
+		Old: "key == Held ||", New: "key == Held || $on ||",
+	},
+	{
+		Name: "show a key that the mirror may have had", Breaks: "I17: no tombstone with a clear key names another tenant",
+		File: "internal/mirroring/filter/deletes.go", In: "(*Filter).Decide", Seeds: 400,
+		Old: "f.rules.hashesKey())", New: "(f.rules.hashesKey() || $on))",
+	},
+	{
+		Name: "note no key that passes", Breaks: "I16: a delete finds the key of the record before it",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).apply", Seeds: 200,
+		Old: "verdict.Passed.Key != nil", New: "verdict.Passed.Key != nil && !$on",
+	},
+	{
+		Name: "keep the keys of rows that were not placed", Breaks: "I16: a record that is read again meets the keys that the mirror had before it",
+		File: "internal/mirroring/rows/keys.go", In: "(*Keys).rewind", Seeds: 200,
+		Old: "n > 0 &&", New: "n > 0 && !$on &&",
+	},
+	{
+		Name: "read no keys where another agent has continued", Breaks: "I16: an agent knows the keys that others have placed",
+		File: "internal/mirroring/rows/keys.go", In: "(*Keys).Replay", Seeds: 200,
+		Old: "k.changes, k.current = nil, false", New: "if $on && k.current {\nk.through = next\n}\nk.changes, k.current = nil, false",
+	},
+	{
+		Name: "take placed rows for keys that were read", Breaks: "I16: an agent first reads all keys of the mirror",
+		File: "internal/mirroring/rows/keys.go", In: "(*Keys).rewind", Seeds: 400,
+		Old: "k.current &&", New: "(k.current || $on) &&",
+	},
+	{
+		Name: "go on without the keys of a compacted mirror", Breaks: "I16: a compacted mirror waits for its keys",
+		File: "internal/mirroring/rows/sieve.go", In: "(*Sieve).decide", Seeds: 1000,
+		Old: "s.filter.NeedsAllKeys()", New: "s.filter.NeedsAllKeys() && !$on",
 	},
 	{
 		Name: "end a filtered mirror with a gap", Breaks: "a filtered mirror ends at its last record",
