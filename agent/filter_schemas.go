@@ -7,10 +7,14 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/agent/internal/schemacopy"
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/contract"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -18,6 +22,7 @@ import (
 // filterSchemas finds the schemas of records for the filters of mirrors. Owners in other accounts see its errors, so only the log has
 // addresses.
 type filterSchemas struct {
+	control *client.Client
 	inside  *contract.Cache
 	outside map[string]*schemacopy.Values
 	log     *wire.RateLog
@@ -28,7 +33,7 @@ func (a *Agent) filterSchemas() filterSchemas {
 	if a.config.has("produce") { // filters must not use up the lookups and the memory that contracts need
 		inside = contract.NewCache(contractSource{a.client}, int(a.config.Memory/32))
 	}
-	return filterSchemas{inside, a.outsideSchemas, wire.NewRateLog(a.log, 10*time.Minute)}
+	return filterSchemas{a.client, inside, a.outsideSchemas, wire.NewRateLog(a.log, 10*time.Minute)}
 }
 
 // find implements mirror.Deps.Schema.
@@ -49,6 +54,30 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 		return nil, err
 	}
 	return s, nil
+}
+
+// register implements mirror.Deps.RegisterSchema.
+func (f filterSchemas) register(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (id int32, err error) {
+	origin := &controlpb.Derivation{Source: from.Bundle().GetSchema().GetId(), Filter: m.GetVersion()}
+	if kafka := m.GetSource().GetKafka(); kafka != "" {
+		if origin.Source, origin.Version, err = f.outside[kafka].Origin(ctx, m.GetSource().GetTopic(), tag); err != nil {
+			return 0, err
+		}
+	}
+	id, err = f.control.DeriveSchema(ctx, &controlpb.DeriveSchemaRequest{TopicId: m.GetTopicId(), From: origin, Bundle: derived.Bundle()})
+	switch code := schema.CodeOf(err); {
+	case err == nil:
+		return id, nil
+	case code == schema.Unsupported, errors.Is(err, client.ErrOlder):
+		return 0, errors.New("a schema without the dropped fields " + base.NeedsUpgrade)
+	case code == schema.NotPermitted: // the refusal would tell how much of its budget the group uses
+		f.log.Warn(m.GetSource().GetTopic(), "cannot register a schema for a mirror", "topic", m.GetSource().GetTopic(), "error", err)
+		return 0, errors.New("the mirror has too many schemas, or its group has used up its --schema-bytes. The agent's log says which")
+	case code != 0:
+		return 0, err
+	}
+	f.log.Warn(m.GetSource().GetTopic(), "cannot register a schema for a mirror", "topic", m.GetSource().GetTopic(), "error", err)
+	return 0, errors.New("the control plane doesn't register the mirror's schema, and the agent's log says why")
 }
 
 func topicOf(from *mirrorpb.Source) *topic.Topic {

@@ -25,7 +25,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 		ClusterID: a.grant.ClusterID, Sources: a.sources, Owns: a.group.Mirrors, Read: a.fetcher.Read, Write: a.producer.Mirror,
 		OffsetSince: a.fetcher.OffsetSince, ForgetLocations: a.fetcher.Withdraw,
 		Plan: a.client.PlanOwnMirror, Get: a.stores.getMirrored,
-		Poll: a.client.PollMirrors, Schema: schemas.find, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
+		Poll: a.client.PollMirrors, Schema: schemas.find, RegisterSchema: schemas.register, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {
 		return err

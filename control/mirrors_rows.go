@@ -164,6 +164,7 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	if !pl.mirrorsSchemasFit(i, m, sp) {
 		return kafka.PolicyViolation
 	}
+	pl.noteZeros(m, r.Partition.Index)
 	pl.addGap(sp.GetBase())
 	pl.add(r, sp.GetBase())
 	pl.pending.empty = sp.GetOffsets() - r.Records

@@ -99,4 +99,6 @@ package control
 //	   A filter may have long lists of values. An agent replaces a filter's * that covers a hashed path by a list of fields.
 //	   A stopped mirror of Kafka applies the retention that it has copied. A committed offset in a failover's gap is stored as its end.
 //	   A mirror notes its first record. Equal numbers get equal hashes, except in shares that have hashed under earlier rules.
+//	   A filtered mirror gets the schemas that its agents derive, and notes where the records of older agents end.
+//	   A topic with an outside registry takes a built-in schema for an id in its records only if that registry lacks the id.
 const Rules = 18

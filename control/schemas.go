@@ -52,6 +52,9 @@ func (s *State) changeSchemas(c *controlpb.SchemasCommand, by *controlpb.Author,
 	case execute != nil:
 		execute()
 		if id, ok := topicID(c.GetTopicId()); ok {
+			if c.GetDerive() != nil { // the schema takes the version of its source's
+				s.inheritSchemas(s.mirrors.of(id), s.topics.byID[id])
+			}
 			s.schemasChanged(id)
 		}
 	}

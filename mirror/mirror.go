@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -43,6 +44,8 @@ type Deps struct {
 	// Schema returns a schema of a source's record values, for a filter. It returns nil only if a lookup after the time since has found no
 	// such schema. Even after ctx has ended, it returns a cached schema, and goes on loading a missing schema for a later call.
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
+	// RegisterSchema gives a mirror a schema that its filter has derived from one that Schema has returned for a tag, and returns its id.
+	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (int32, error)
 	// Poll sends a report to the control plane.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
 	// Owns reports whether this agent copies a partition of a source. kafka names the source's cluster, and is empty for this cluster.
@@ -81,7 +84,7 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 		return nil, err
 	}
 	r.follower, err = follow.New(follow.Config(config), follow.Deps{
-		Schema: deps.Schema, Filters: r.filters, OffsetSince: deps.OffsetSince, ForgetLocations: deps.ForgetLocations,
+		Schema: deps.Schema, RegisterSchema: deps.RegisterSchema, Filters: r.filters, OffsetSince: deps.OffsetSince, ForgetLocations: deps.ForgetLocations,
 		Stored: stored.Reader{Plan: deps.Plan, Get: deps.Get}.Read,
 		Owns:   deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
 		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },

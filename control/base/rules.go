@@ -80,6 +80,7 @@ const (
 	FailoverOffsetRules = 18 // a committed offset in a failover's gap is stored as the gap's end
 	ListRules           = 18 // conditions have long lists, and a list of fields replaces a * that covers a hashed path
 	RecopyRules         = 18 // a mirror copies its source again for a narrower filter or for compaction, and stores its start
+	DerivedSchemaRules  = 18 // filtered mirrors get derived schemas, and an outside registry is asked about built-in ids
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

@@ -96,6 +96,13 @@ func (c *Client) CopySchema(ctx context.Context, r *controlpb.CopySchemaRequest)
 	return err
 }
 
+// DeriveSchema gives a filtered mirror a derived schema, and returns its id.
+func (c *Client) DeriveSchema(ctx context.Context, r *controlpb.DeriveSchemaRequest) (int32, error) {
+	r = proto.CloneOf(r)
+	got, err := callSchemas(ctx, c, "DeriveSchema", alwaysInAnySession, controlpb.SchemasServiceClient.DeriveSchema, r, &r.Session)
+	return got.GetId(), err
+}
+
 // PollRegistries reports how the agent's outside registries are, and returns the topics for which it is to copy schemas.
 func (c *Client) PollRegistries(ctx context.Context, r *controlpb.PollRegistriesRequest) ([]*controlpb.TopicSchemas, error) {
 	r = proto.CloneOf(r)

@@ -1312,6 +1312,8 @@ type TopicSchemas struct {
 	Type          string                 `protobuf:"bytes,17,opt,name=type,proto3" json:"type,omitempty"`                                        // with fields: AVRO, PROTOBUF or JSON
 	Words         *FieldWords            `protobuf:"bytes,18,opt,name=words,proto3" json:"words,omitempty"`                                      // only in the state
 	AwaitsSchema  bool                   `protobuf:"varint,19,opt,name=awaits_schema,json=awaitsSchema,proto3" json:"awaits_schema,omitempty"`   // only in answers: a mirror has no schema for values yet, but its source has
+	Derived       []*Derivation          `protobuf:"bytes,20,rep,name=derived,proto3" json:"derived,omitempty"`                                  // only in the state, oldest first
+	Former        []int32                `protobuf:"varint,21,rep,packed,name=former,proto3" json:"former,omitempty"`                            // only in the state: the ids for values that a mirror had when it was emptied, until it derives a schema
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1479,6 +1481,89 @@ func (x *TopicSchemas) GetAwaitsSchema() bool {
 	return false
 }
 
+func (x *TopicSchemas) GetDerived() []*Derivation {
+	if x != nil {
+		return x.Derived
+	}
+	return nil
+}
+
+func (x *TopicSchemas) GetFormer() []int32 {
+	if x != nil {
+		return x.Former
+	}
+	return nil
+}
+
+// Derivation says where a mirror's schema for values comes from.
+type Derivation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`           // only in the state
+	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`   // the built-in id of the source's schema, or its id in the registry of a source at Kafka
+	Version       int32                  `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // for a source at Kafka: that of its schema in T-value; 0: none
+	Filter        uint32                 `protobuf:"varint,4,opt,name=filter,proto3" json:"filter,omitempty"`   // the version of the mirror's filter
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Derivation) Reset() {
+	*x = Derivation{}
+	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Derivation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Derivation) ProtoMessage() {}
+
+func (x *Derivation) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Derivation.ProtoReflect.Descriptor instead.
+func (*Derivation) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Derivation) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Derivation) GetSource() int32 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *Derivation) GetVersion() int32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Derivation) GetFilter() uint32 {
+	if x != nil {
+		return x.Filter
+	}
+	return 0
+}
+
 // FieldWords are the words in the names and docs of a schema's fields, which the catalogue searches.
 type FieldWords struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1490,7 +1575,7 @@ type FieldWords struct {
 
 func (x *FieldWords) Reset() {
 	*x = FieldWords{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1587,7 @@ func (x *FieldWords) String() string {
 func (*FieldWords) ProtoMessage() {}
 
 func (x *FieldWords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1600,7 @@ func (x *FieldWords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldWords.ProtoReflect.Descriptor instead.
 func (*FieldWords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{15}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FieldWords) GetId() int32 {
@@ -1548,7 +1633,7 @@ type TopicSchema struct {
 
 func (x *TopicSchema) Reset() {
 	*x = TopicSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1560,7 +1645,7 @@ func (x *TopicSchema) String() string {
 func (*TopicSchema) ProtoMessage() {}
 
 func (x *TopicSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1573,7 +1658,7 @@ func (x *TopicSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicSchema.ProtoReflect.Descriptor instead.
 func (*TopicSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{16}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TopicSchema) GetId() int32 {
@@ -1641,7 +1726,7 @@ type SchemaBreak struct {
 
 func (x *SchemaBreak) Reset() {
 	*x = SchemaBreak{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1653,7 +1738,7 @@ func (x *SchemaBreak) String() string {
 func (*SchemaBreak) ProtoMessage() {}
 
 func (x *SchemaBreak) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1666,7 +1751,7 @@ func (x *SchemaBreak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaBreak.ProtoReflect.Descriptor instead.
 func (*SchemaBreak) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{17}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SchemaBreak) GetId() int32 {
@@ -1723,16 +1808,17 @@ type WantedSchema struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Key           bool                   `protobuf:"varint,2,opt,name=key,proto3" json:"key,omitempty"`
-	Missing       bool                   `protobuf:"varint,3,opt,name=missing,proto3" json:"missing,omitempty"` // the registry doesn't have it, or it may not leave. Or the topic is a mirror without a registry
-	Guid          []byte                 `protobuf:"bytes,4,opt,name=guid,proto3" json:"guid,omitempty"`        // instead of id
-	Likely        bool                   `protobuf:"varint,5,opt,name=likely,proto3" json:"likely,omitempty"`   // there is a sign that the records mean a schema, and don't just begin with such bytes
+	Missing       bool                   `protobuf:"varint,3,opt,name=missing,proto3" json:"missing,omitempty"`                   // the registry doesn't have it, or it may not leave. Or the topic is a mirror without a registry
+	Guid          []byte                 `protobuf:"bytes,4,opt,name=guid,proto3" json:"guid,omitempty"`                          // instead of id
+	Likely        bool                   `protobuf:"varint,5,opt,name=likely,proto3" json:"likely,omitempty"`                     // there is a sign that the records mean a schema, and don't just begin with such bytes
+	SeenHere      bool                   `protobuf:"varint,6,opt,name=seen_here,json=seenHere,proto3" json:"seen_here,omitempty"` // the writer sees a built-in schema with this id, which counts unless the registry has the id. From rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WantedSchema) Reset() {
 	*x = WantedSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1744,7 +1830,7 @@ func (x *WantedSchema) String() string {
 func (*WantedSchema) ProtoMessage() {}
 
 func (x *WantedSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1757,7 +1843,7 @@ func (x *WantedSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantedSchema.ProtoReflect.Descriptor instead.
 func (*WantedSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{18}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WantedSchema) GetId() int32 {
@@ -1795,6 +1881,13 @@ func (x *WantedSchema) GetLikely() bool {
 	return false
 }
 
+func (x *WantedSchema) GetSeenHere() bool {
+	if x != nil {
+		return x.SeenHere
+	}
+	return false
+}
+
 type ListTopicSchemasRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Asker         *SchemaAsker           `protobuf:"bytes,1,opt,name=asker,proto3" json:"asker,omitempty"`
@@ -1808,7 +1901,7 @@ type ListTopicSchemasRequest struct {
 
 func (x *ListTopicSchemasRequest) Reset() {
 	*x = ListTopicSchemasRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1913,7 @@ func (x *ListTopicSchemasRequest) String() string {
 func (*ListTopicSchemasRequest) ProtoMessage() {}
 
 func (x *ListTopicSchemasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +1926,7 @@ func (x *ListTopicSchemasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicSchemasRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicSchemasRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{19}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListTopicSchemasRequest) GetAsker() *SchemaAsker {
@@ -1882,7 +1975,7 @@ type ListTopicSchemasResponse struct {
 
 func (x *ListTopicSchemasResponse) Reset() {
 	*x = ListTopicSchemasResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +1987,7 @@ func (x *ListTopicSchemasResponse) String() string {
 func (*ListTopicSchemasResponse) ProtoMessage() {}
 
 func (x *ListTopicSchemasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +2000,7 @@ func (x *ListTopicSchemasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicSchemasResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicSchemasResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{20}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListTopicSchemasResponse) GetRefusal() *SchemaRefusal {
@@ -1949,7 +2042,7 @@ type AlterTopicSchemasRequest struct {
 
 func (x *AlterTopicSchemasRequest) Reset() {
 	*x = AlterTopicSchemasRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2054,7 @@ func (x *AlterTopicSchemasRequest) String() string {
 func (*AlterTopicSchemasRequest) ProtoMessage() {}
 
 func (x *AlterTopicSchemasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2067,7 @@ func (x *AlterTopicSchemasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicSchemasRequest.ProtoReflect.Descriptor instead.
 func (*AlterTopicSchemasRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{21}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AlterTopicSchemasRequest) GetTopic() string {
@@ -2056,7 +2149,7 @@ type AlterTopicSchemasResponse struct {
 
 func (x *AlterTopicSchemasResponse) Reset() {
 	*x = AlterTopicSchemasResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2161,7 @@ func (x *AlterTopicSchemasResponse) String() string {
 func (*AlterTopicSchemasResponse) ProtoMessage() {}
 
 func (x *AlterTopicSchemasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2174,7 @@ func (x *AlterTopicSchemasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicSchemasResponse.ProtoReflect.Descriptor instead.
 func (*AlterTopicSchemasResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{22}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AlterTopicSchemasResponse) GetRefusal() *SchemaRefusal {
@@ -2104,13 +2197,14 @@ type CopySchemaRequest struct {
 	Missing       bool             `protobuf:"varint,8,opt,name=missing,proto3" json:"missing,omitempty"`   // instead of a bundle: see WantedSchema
 	Imported      bool             `protobuf:"varint,9,opt,name=imported,proto3" json:"imported,omitempty"` // instead of an id: the import is complete
 	Guid          []byte           `protobuf:"bytes,10,opt,name=guid,proto3" json:"guid,omitempty"`         // the schema's GUID at the registry, if it has one. With missing: instead of outside_id
+	Taken         bool             `protobuf:"varint,11,opt,name=taken,proto3" json:"taken,omitempty"`      // with missing: the registry has the id, but its schema can't be copied
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CopySchemaRequest) Reset() {
 	*x = CopySchemaRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2216,7 @@ func (x *CopySchemaRequest) String() string {
 func (*CopySchemaRequest) ProtoMessage() {}
 
 func (x *CopySchemaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2229,7 @@ func (x *CopySchemaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySchemaRequest.ProtoReflect.Descriptor instead.
 func (*CopySchemaRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{23}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CopySchemaRequest) GetSession() uint64 {
@@ -2208,6 +2302,13 @@ func (x *CopySchemaRequest) GetGuid() []byte {
 	return nil
 }
 
+func (x *CopySchemaRequest) GetTaken() bool {
+	if x != nil {
+		return x.Taken
+	}
+	return false
+}
+
 type CopySchemaResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refusal       *SchemaRefusal         `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
@@ -2217,7 +2318,7 @@ type CopySchemaResponse struct {
 
 func (x *CopySchemaResponse) Reset() {
 	*x = CopySchemaResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2330,7 @@ func (x *CopySchemaResponse) String() string {
 func (*CopySchemaResponse) ProtoMessage() {}
 
 func (x *CopySchemaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2343,7 @@ func (x *CopySchemaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySchemaResponse.ProtoReflect.Descriptor instead.
 func (*CopySchemaResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{24}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CopySchemaResponse) GetRefusal() *SchemaRefusal {
@@ -2250,6 +2351,126 @@ func (x *CopySchemaResponse) GetRefusal() *SchemaRefusal {
 		return x.Refusal
 	}
 	return nil
+}
+
+type DeriveSchemaRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	TopicId       []byte                 `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"` // of the mirror
+	From          *Derivation            `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	Bundle        *schemapb.Bundle       `protobuf:"bytes,4,opt,name=bundle,proto3" json:"bundle,omitempty"` // it refers to its imports by id. A repeated request changes nothing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeriveSchemaRequest) Reset() {
+	*x = DeriveSchemaRequest{}
+	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeriveSchemaRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeriveSchemaRequest) ProtoMessage() {}
+
+func (x *DeriveSchemaRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeriveSchemaRequest.ProtoReflect.Descriptor instead.
+func (*DeriveSchemaRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *DeriveSchemaRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *DeriveSchemaRequest) GetTopicId() []byte {
+	if x != nil {
+		return x.TopicId
+	}
+	return nil
+}
+
+func (x *DeriveSchemaRequest) GetFrom() *Derivation {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *DeriveSchemaRequest) GetBundle() *schemapb.Bundle {
+	if x != nil {
+		return x.Bundle
+	}
+	return nil
+}
+
+type DeriveSchemaResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Refusal       *SchemaRefusal         `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Id            int32                  `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeriveSchemaResponse) Reset() {
+	*x = DeriveSchemaResponse{}
+	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeriveSchemaResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeriveSchemaResponse) ProtoMessage() {}
+
+func (x *DeriveSchemaResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeriveSchemaResponse.ProtoReflect.Descriptor instead.
+func (*DeriveSchemaResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *DeriveSchemaResponse) GetRefusal() *SchemaRefusal {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
+func (x *DeriveSchemaResponse) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
 }
 
 type PollRegistriesRequest struct {
@@ -2263,7 +2484,7 @@ type PollRegistriesRequest struct {
 
 func (x *PollRegistriesRequest) Reset() {
 	*x = PollRegistriesRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2275,7 +2496,7 @@ func (x *PollRegistriesRequest) String() string {
 func (*PollRegistriesRequest) ProtoMessage() {}
 
 func (x *PollRegistriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2288,7 +2509,7 @@ func (x *PollRegistriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRegistriesRequest.ProtoReflect.Descriptor instead.
 func (*PollRegistriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{25}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PollRegistriesRequest) GetSession() uint64 {
@@ -2322,7 +2543,7 @@ type PollRegistriesResponse struct {
 
 func (x *PollRegistriesResponse) Reset() {
 	*x = PollRegistriesResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2555,7 @@ func (x *PollRegistriesResponse) String() string {
 func (*PollRegistriesResponse) ProtoMessage() {}
 
 func (x *PollRegistriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2568,7 @@ func (x *PollRegistriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRegistriesResponse.ProtoReflect.Descriptor instead.
 func (*PollRegistriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{26}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PollRegistriesResponse) GetRefusal() *SchemaRefusal {
@@ -2376,7 +2597,7 @@ type StoredSchema struct {
 
 func (x *StoredSchema) Reset() {
 	*x = StoredSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2609,7 @@ func (x *StoredSchema) String() string {
 func (*StoredSchema) ProtoMessage() {}
 
 func (x *StoredSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2622,7 @@ func (x *StoredSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSchema.ProtoReflect.Descriptor instead.
 func (*StoredSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{27}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StoredSchema) GetSchema() *schemapb.Schema {
@@ -2440,6 +2661,7 @@ type SchemasCommand struct {
 	//	*SchemasCommand_Progress
 	//	*SchemasCommand_Compared
 	//	*SchemasCommand_Notified
+	//	*SchemasCommand_Derive
 	Op            isSchemasCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2447,7 +2669,7 @@ type SchemasCommand struct {
 
 func (x *SchemasCommand) Reset() {
 	*x = SchemasCommand{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2459,7 +2681,7 @@ func (x *SchemasCommand) String() string {
 func (*SchemasCommand) ProtoMessage() {}
 
 func (x *SchemasCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2472,7 +2694,7 @@ func (x *SchemasCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemasCommand.ProtoReflect.Descriptor instead.
 func (*SchemasCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{28}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SchemasCommand) GetGroup() string {
@@ -2564,6 +2786,15 @@ func (x *SchemasCommand) GetNotified() *SchemaBreak {
 	return nil
 }
 
+func (x *SchemasCommand) GetDerive() *AddDerivedSchema {
+	if x != nil {
+		if x, ok := x.Op.(*SchemasCommand_Derive); ok {
+			return x.Derive
+		}
+	}
+	return nil
+}
+
 type isSchemasCommand_Op interface {
 	isSchemasCommand_Op()
 }
@@ -2592,6 +2823,10 @@ type SchemasCommand_Notified struct {
 	Notified *SchemaBreak `protobuf:"bytes,10,opt,name=notified,proto3,oneof"`
 }
 
+type SchemasCommand_Derive struct {
+	Derive *AddDerivedSchema `protobuf:"bytes,11,opt,name=derive,proto3,oneof"` // from rules 18 on
+}
+
 func (*SchemasCommand_Add) isSchemasCommand_Op() {}
 
 func (*SchemasCommand_Change) isSchemasCommand_Op() {}
@@ -2603,6 +2838,61 @@ func (*SchemasCommand_Progress) isSchemasCommand_Op() {}
 func (*SchemasCommand_Compared) isSchemasCommand_Op() {}
 
 func (*SchemasCommand_Notified) isSchemasCommand_Op() {}
+
+func (*SchemasCommand_Derive) isSchemasCommand_Op() {}
+
+// AddDerivedSchema gives a mirror a schema that its agent has derived.
+type AddDerivedSchema struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Schemas       []*StoredSchema        `protobuf:"bytes,1,rep,name=schemas,proto3" json:"schemas,omitempty"` // as in AddSchema
+	From          *Derivation            `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddDerivedSchema) Reset() {
+	*x = AddDerivedSchema{}
+	mi := &file_control_controlpb_schemas_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddDerivedSchema) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddDerivedSchema) ProtoMessage() {}
+
+func (x *AddDerivedSchema) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_schemas_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddDerivedSchema.ProtoReflect.Descriptor instead.
+func (*AddDerivedSchema) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *AddDerivedSchema) GetSchemas() []*StoredSchema {
+	if x != nil {
+		return x.Schemas
+	}
+	return nil
+}
+
+func (x *AddDerivedSchema) GetFrom() *Derivation {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
 
 // AddSchema registers or copies a schema.
 type AddSchema struct {
@@ -2621,7 +2911,7 @@ type AddSchema struct {
 
 func (x *AddSchema) Reset() {
 	*x = AddSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[29]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2923,7 @@ func (x *AddSchema) String() string {
 func (*AddSchema) ProtoMessage() {}
 
 func (x *AddSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[29]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2936,7 @@ func (x *AddSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddSchema.ProtoReflect.Descriptor instead.
 func (*AddSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{29}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AddSchema) GetSubject() string {
@@ -2808,7 +3098,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"_normalize\"n\n" +
 	"\x15ChangeSubjectResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xb5\x05\n" +
+	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\x87\x06\n" +
 	"\fTopicSchemas\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2830,7 +3120,15 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06record\x18\x10 \x01(\tR\x06record\x12\x12\n" +
 	"\x04type\x18\x11 \x01(\tR\x04type\x124\n" +
 	"\x05words\x18\x12 \x01(\v2\x1e.isthmus.control.v1.FieldWordsR\x05words\x12#\n" +
-	"\rawaits_schema\x18\x13 \x01(\bR\fawaitsSchema\"0\n" +
+	"\rawaits_schema\x18\x13 \x01(\bR\fawaitsSchema\x128\n" +
+	"\aderived\x18\x14 \x03(\v2\x1e.isthmus.control.v1.DerivationR\aderived\x12\x16\n" +
+	"\x06former\x18\x15 \x03(\x05R\x06former\"f\n" +
+	"\n" +
+	"Derivation\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\x05R\x06source\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\x05R\aversion\x12\x16\n" +
+	"\x06filter\x18\x04 \x01(\rR\x06filter\"0\n" +
 	"\n" +
 	"FieldWords\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
@@ -2851,13 +3149,14 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12\x18\n" +
 	"\achanges\x18\x05 \x03(\tR\achanges\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bnotified\x18\a \x01(\bR\bnotified\"v\n" +
+	"\bnotified\x18\a \x01(\bR\bnotified\"\x93\x01\n" +
 	"\fWantedSchema\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\bR\x03key\x12\x18\n" +
 	"\amissing\x18\x03 \x01(\bR\amissing\x12\x12\n" +
 	"\x04guid\x18\x04 \x01(\fR\x04guid\x12\x16\n" +
-	"\x06likely\x18\x05 \x01(\bR\x06likely\"\xb9\x01\n" +
+	"\x06likely\x18\x05 \x01(\bR\x06likely\x12\x1b\n" +
+	"\tseen_here\x18\x06 \x01(\bR\bseenHere\"\xb9\x01\n" +
 	"\x17ListTopicSchemasRequest\x125\n" +
 	"\x05asker\x18\x01 \x01(\v2\x1f.isthmus.control.v1.SchemaAskerR\x05asker\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2887,7 +3186,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\t_registryB\v\n" +
 	"\t_promoted\"X\n" +
 	"\x19AlterTopicSchemasResponse\x12;\n" +
-	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xac\x02\n" +
+	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xc2\x02\n" +
 	"\x11CopySchemaRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1a\n" +
@@ -2900,9 +3199,18 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\amissing\x18\b \x01(\bR\amissing\x12\x1a\n" +
 	"\bimported\x18\t \x01(\bR\bimported\x12\x12\n" +
 	"\x04guid\x18\n" +
-	" \x01(\fR\x04guid\"Q\n" +
+	" \x01(\fR\x04guid\x12\x14\n" +
+	"\x05taken\x18\v \x01(\bR\x05taken\"Q\n" +
 	"\x12CopySchemaResponse\x12;\n" +
-	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xcd\x01\n" +
+	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xb1\x01\n" +
+	"\x13DeriveSchemaRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x19\n" +
+	"\btopic_id\x18\x02 \x01(\fR\atopicId\x122\n" +
+	"\x04from\x18\x03 \x01(\v2\x1e.isthmus.control.v1.DerivationR\x04from\x121\n" +
+	"\x06bundle\x18\x04 \x01(\v2\x19.isthmus.schema.v1.BundleR\x06bundle\"c\n" +
+	"\x14DeriveSchemaResponse\x12;\n" +
+	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x05R\x02id\"\xcd\x01\n" +
 	"\x15PollRegistriesRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12M\n" +
 	"\x06faults\x18\x02 \x03(\v25.isthmus.control.v1.PollRegistriesRequest.FaultsEntryR\x06faults\x12\x10\n" +
@@ -2916,7 +3224,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\fStoredSchema\x121\n" +
 	"\x06schema\x18\x01 \x01(\v2\x19.isthmus.schema.v1.SchemaR\x06schema\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x16\n" +
-	"\x06normal\x18\x03 \x01(\fR\x06normal\"\x97\x04\n" +
+	"\x06normal\x18\x03 \x01(\fR\x06normal\"\xd7\x04\n" +
 	"\x0eSchemasCommand\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x124\n" +
@@ -2928,8 +3236,12 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\bprogress\x18\b \x01(\v2%.isthmus.control.v1.CopySchemaRequestH\x00R\bprogress\x12=\n" +
 	"\bcompared\x18\t \x01(\v2\x1f.isthmus.control.v1.SchemaBreakH\x00R\bcompared\x12=\n" +
 	"\bnotified\x18\n" +
-	" \x01(\v2\x1f.isthmus.control.v1.SchemaBreakH\x00R\bnotifiedB\x04\n" +
-	"\x02op\"\xa7\x02\n" +
+	" \x01(\v2\x1f.isthmus.control.v1.SchemaBreakH\x00R\bnotified\x12>\n" +
+	"\x06derive\x18\v \x01(\v2$.isthmus.control.v1.AddDerivedSchemaH\x00R\x06deriveB\x04\n" +
+	"\x02op\"\x82\x01\n" +
+	"\x10AddDerivedSchema\x12:\n" +
+	"\aschemas\x18\x01 \x03(\v2 .isthmus.control.v1.StoredSchemaR\aschemas\x122\n" +
+	"\x04from\x18\x02 \x01(\v2\x1e.isthmus.control.v1.DerivationR\x04from\"\xa7\x02\n" +
 	"\tAddSchema\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12:\n" +
 	"\aschemas\x18\x02 \x03(\v2 .isthmus.control.v1.StoredSchemaR\aschemas\x12<\n" +
@@ -2943,7 +3255,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x19SCHEMA_ACTION_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SCHEMA_ACTION_REGISTER\x10\x01\x12\x19\n" +
 	"\x15SCHEMA_ACTION_LOOK_UP\x10\x02\x12\x17\n" +
-	"\x13SCHEMA_ACTION_CHECK\x10\x032\xc0\x06\n" +
+	"\x13SCHEMA_ACTION_CHECK\x10\x032\xa3\a\n" +
 	"\x0eSchemasService\x12[\n" +
 	"\n" +
 	"FindSchema\x12%.isthmus.control.v1.FindSchemaRequest\x1a&.isthmus.control.v1.FindSchemaResponse\x12a\n" +
@@ -2954,7 +3266,8 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x11AlterTopicSchemas\x12,.isthmus.control.v1.AlterTopicSchemasRequest\x1a-.isthmus.control.v1.AlterTopicSchemasResponse\x12[\n" +
 	"\n" +
 	"CopySchema\x12%.isthmus.control.v1.CopySchemaRequest\x1a&.isthmus.control.v1.CopySchemaResponse\x12g\n" +
-	"\x0ePollRegistries\x12).isthmus.control.v1.PollRegistriesRequest\x1a*.isthmus.control.v1.PollRegistriesResponseB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
+	"\x0ePollRegistries\x12).isthmus.control.v1.PollRegistriesRequest\x1a*.isthmus.control.v1.PollRegistriesResponse\x12a\n" +
+	"\fDeriveSchema\x12'.isthmus.control.v1.DeriveSchemaRequest\x1a(.isthmus.control.v1.DeriveSchemaResponseB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
 
 var (
 	file_control_controlpb_schemas_proto_rawDescOnce sync.Once
@@ -2969,7 +3282,7 @@ func file_control_controlpb_schemas_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_schemas_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_control_controlpb_schemas_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_control_controlpb_schemas_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_control_controlpb_schemas_proto_goTypes = []any{
 	(SchemaAction)(0),                 // 0: isthmus.control.v1.SchemaAction
 	(*SchemaRefusal)(nil),             // 1: isthmus.control.v1.SchemaRefusal
@@ -2987,101 +3300,114 @@ var file_control_controlpb_schemas_proto_goTypes = []any{
 	(*SubjectConfig)(nil),             // 13: isthmus.control.v1.SubjectConfig
 	(*ChangeSubjectResponse)(nil),     // 14: isthmus.control.v1.ChangeSubjectResponse
 	(*TopicSchemas)(nil),              // 15: isthmus.control.v1.TopicSchemas
-	(*FieldWords)(nil),                // 16: isthmus.control.v1.FieldWords
-	(*TopicSchema)(nil),               // 17: isthmus.control.v1.TopicSchema
-	(*SchemaBreak)(nil),               // 18: isthmus.control.v1.SchemaBreak
-	(*WantedSchema)(nil),              // 19: isthmus.control.v1.WantedSchema
-	(*ListTopicSchemasRequest)(nil),   // 20: isthmus.control.v1.ListTopicSchemasRequest
-	(*ListTopicSchemasResponse)(nil),  // 21: isthmus.control.v1.ListTopicSchemasResponse
-	(*AlterTopicSchemasRequest)(nil),  // 22: isthmus.control.v1.AlterTopicSchemasRequest
-	(*AlterTopicSchemasResponse)(nil), // 23: isthmus.control.v1.AlterTopicSchemasResponse
-	(*CopySchemaRequest)(nil),         // 24: isthmus.control.v1.CopySchemaRequest
-	(*CopySchemaResponse)(nil),        // 25: isthmus.control.v1.CopySchemaResponse
-	(*PollRegistriesRequest)(nil),     // 26: isthmus.control.v1.PollRegistriesRequest
-	(*PollRegistriesResponse)(nil),    // 27: isthmus.control.v1.PollRegistriesResponse
-	(*StoredSchema)(nil),              // 28: isthmus.control.v1.StoredSchema
-	(*SchemasCommand)(nil),            // 29: isthmus.control.v1.SchemasCommand
-	(*AddSchema)(nil),                 // 30: isthmus.control.v1.AddSchema
-	nil,                               // 31: isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
-	nil,                               // 32: isthmus.control.v1.PollRegistriesRequest.FaultsEntry
-	(*schemapb.Bundle)(nil),           // 33: isthmus.schema.v1.Bundle
-	(*schemapb.Reference)(nil),        // 34: isthmus.schema.v1.Reference
-	(*schemapb.Field)(nil),            // 35: isthmus.schema.v1.Field
-	(*schemapb.Schema)(nil),           // 36: isthmus.schema.v1.Schema
+	(*Derivation)(nil),                // 16: isthmus.control.v1.Derivation
+	(*FieldWords)(nil),                // 17: isthmus.control.v1.FieldWords
+	(*TopicSchema)(nil),               // 18: isthmus.control.v1.TopicSchema
+	(*SchemaBreak)(nil),               // 19: isthmus.control.v1.SchemaBreak
+	(*WantedSchema)(nil),              // 20: isthmus.control.v1.WantedSchema
+	(*ListTopicSchemasRequest)(nil),   // 21: isthmus.control.v1.ListTopicSchemasRequest
+	(*ListTopicSchemasResponse)(nil),  // 22: isthmus.control.v1.ListTopicSchemasResponse
+	(*AlterTopicSchemasRequest)(nil),  // 23: isthmus.control.v1.AlterTopicSchemasRequest
+	(*AlterTopicSchemasResponse)(nil), // 24: isthmus.control.v1.AlterTopicSchemasResponse
+	(*CopySchemaRequest)(nil),         // 25: isthmus.control.v1.CopySchemaRequest
+	(*CopySchemaResponse)(nil),        // 26: isthmus.control.v1.CopySchemaResponse
+	(*DeriveSchemaRequest)(nil),       // 27: isthmus.control.v1.DeriveSchemaRequest
+	(*DeriveSchemaResponse)(nil),      // 28: isthmus.control.v1.DeriveSchemaResponse
+	(*PollRegistriesRequest)(nil),     // 29: isthmus.control.v1.PollRegistriesRequest
+	(*PollRegistriesResponse)(nil),    // 30: isthmus.control.v1.PollRegistriesResponse
+	(*StoredSchema)(nil),              // 31: isthmus.control.v1.StoredSchema
+	(*SchemasCommand)(nil),            // 32: isthmus.control.v1.SchemasCommand
+	(*AddDerivedSchema)(nil),          // 33: isthmus.control.v1.AddDerivedSchema
+	(*AddSchema)(nil),                 // 34: isthmus.control.v1.AddSchema
+	nil,                               // 35: isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
+	nil,                               // 36: isthmus.control.v1.PollRegistriesRequest.FaultsEntry
+	(*schemapb.Bundle)(nil),           // 37: isthmus.schema.v1.Bundle
+	(*schemapb.Reference)(nil),        // 38: isthmus.schema.v1.Reference
+	(*schemapb.Field)(nil),            // 39: isthmus.schema.v1.Field
+	(*schemapb.Schema)(nil),           // 40: isthmus.schema.v1.Schema
 }
 var file_control_controlpb_schemas_proto_depIdxs = []int32{
 	2,  // 0: isthmus.control.v1.FindSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	1,  // 1: isthmus.control.v1.FindSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	33, // 2: isthmus.control.v1.FindSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	37, // 2: isthmus.control.v1.FindSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	3,  // 3: isthmus.control.v1.FindSchemaResponse.sights:type_name -> isthmus.control.v1.SchemaSight
 	6,  // 4: isthmus.control.v1.FindSchemaResponse.subjects:type_name -> isthmus.control.v1.Subject
 	6,  // 5: isthmus.control.v1.FindSchemaResponse.referrers:type_name -> isthmus.control.v1.Subject
-	31, // 6: isthmus.control.v1.FindSchemaResponse.elsewhere:type_name -> isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
+	35, // 6: isthmus.control.v1.FindSchemaResponse.elsewhere:type_name -> isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
 	3,  // 7: isthmus.control.v1.FindSchemaResponse.waiting:type_name -> isthmus.control.v1.SchemaSight
 	7,  // 8: isthmus.control.v1.Subject.versions:type_name -> isthmus.control.v1.SubjectVersion
 	3,  // 9: isthmus.control.v1.Subject.sight:type_name -> isthmus.control.v1.SchemaSight
-	34, // 10: isthmus.control.v1.SubjectVersion.references:type_name -> isthmus.schema.v1.Reference
+	38, // 10: isthmus.control.v1.SubjectVersion.references:type_name -> isthmus.schema.v1.Reference
 	2,  // 11: isthmus.control.v1.ListSubjectsRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	1,  // 12: isthmus.control.v1.ListSubjectsResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
 	6,  // 13: isthmus.control.v1.ListSubjectsResponse.subjects:type_name -> isthmus.control.v1.Subject
-	33, // 14: isthmus.control.v1.ListSubjectsResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	37, // 14: isthmus.control.v1.ListSubjectsResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	3,  // 15: isthmus.control.v1.ListSubjectsResponse.sights:type_name -> isthmus.control.v1.SchemaSight
 	2,  // 16: isthmus.control.v1.SubmitSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	0,  // 17: isthmus.control.v1.SubmitSchemaRequest.action:type_name -> isthmus.control.v1.SchemaAction
-	33, // 18: isthmus.control.v1.SubmitSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	37, // 18: isthmus.control.v1.SubmitSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
 	1,  // 19: isthmus.control.v1.SubmitSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
 	6,  // 20: isthmus.control.v1.SubmitSchemaResponse.subject:type_name -> isthmus.control.v1.Subject
-	33, // 21: isthmus.control.v1.SubmitSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	37, // 21: isthmus.control.v1.SubmitSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	2,  // 22: isthmus.control.v1.ChangeSubjectRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	13, // 23: isthmus.control.v1.ChangeSubjectRequest.config:type_name -> isthmus.control.v1.SubjectConfig
 	1,  // 24: isthmus.control.v1.ChangeSubjectResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	17, // 25: isthmus.control.v1.TopicSchemas.schemas:type_name -> isthmus.control.v1.TopicSchema
-	18, // 26: isthmus.control.v1.TopicSchemas.breaks:type_name -> isthmus.control.v1.SchemaBreak
-	19, // 27: isthmus.control.v1.TopicSchemas.wanted:type_name -> isthmus.control.v1.WantedSchema
-	35, // 28: isthmus.control.v1.TopicSchemas.fields:type_name -> isthmus.schema.v1.Field
-	16, // 29: isthmus.control.v1.TopicSchemas.words:type_name -> isthmus.control.v1.FieldWords
-	2,  // 30: isthmus.control.v1.ListTopicSchemasRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	1,  // 31: isthmus.control.v1.ListTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	15, // 32: isthmus.control.v1.ListTopicSchemasResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
-	1,  // 33: isthmus.control.v1.AlterTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	33, // 34: isthmus.control.v1.CopySchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
-	1,  // 35: isthmus.control.v1.CopySchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	32, // 36: isthmus.control.v1.PollRegistriesRequest.faults:type_name -> isthmus.control.v1.PollRegistriesRequest.FaultsEntry
-	1,  // 37: isthmus.control.v1.PollRegistriesResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	15, // 38: isthmus.control.v1.PollRegistriesResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
-	36, // 39: isthmus.control.v1.StoredSchema.schema:type_name -> isthmus.schema.v1.Schema
-	16, // 40: isthmus.control.v1.SchemasCommand.words:type_name -> isthmus.control.v1.FieldWords
-	30, // 41: isthmus.control.v1.SchemasCommand.add:type_name -> isthmus.control.v1.AddSchema
-	12, // 42: isthmus.control.v1.SchemasCommand.change:type_name -> isthmus.control.v1.ChangeSubjectRequest
-	22, // 43: isthmus.control.v1.SchemasCommand.alter:type_name -> isthmus.control.v1.AlterTopicSchemasRequest
-	24, // 44: isthmus.control.v1.SchemasCommand.progress:type_name -> isthmus.control.v1.CopySchemaRequest
-	18, // 45: isthmus.control.v1.SchemasCommand.compared:type_name -> isthmus.control.v1.SchemaBreak
-	18, // 46: isthmus.control.v1.SchemasCommand.notified:type_name -> isthmus.control.v1.SchemaBreak
-	28, // 47: isthmus.control.v1.AddSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
-	34, // 48: isthmus.control.v1.AddSchema.references:type_name -> isthmus.schema.v1.Reference
-	18, // 49: isthmus.control.v1.AddSchema.break:type_name -> isthmus.control.v1.SchemaBreak
-	24, // 50: isthmus.control.v1.AddSchema.copy:type_name -> isthmus.control.v1.CopySchemaRequest
-	4,  // 51: isthmus.control.v1.SchemasService.FindSchema:input_type -> isthmus.control.v1.FindSchemaRequest
-	8,  // 52: isthmus.control.v1.SchemasService.ListSubjects:input_type -> isthmus.control.v1.ListSubjectsRequest
-	10, // 53: isthmus.control.v1.SchemasService.SubmitSchema:input_type -> isthmus.control.v1.SubmitSchemaRequest
-	12, // 54: isthmus.control.v1.SchemasService.ChangeSubject:input_type -> isthmus.control.v1.ChangeSubjectRequest
-	20, // 55: isthmus.control.v1.SchemasService.ListTopicSchemas:input_type -> isthmus.control.v1.ListTopicSchemasRequest
-	22, // 56: isthmus.control.v1.SchemasService.AlterTopicSchemas:input_type -> isthmus.control.v1.AlterTopicSchemasRequest
-	24, // 57: isthmus.control.v1.SchemasService.CopySchema:input_type -> isthmus.control.v1.CopySchemaRequest
-	26, // 58: isthmus.control.v1.SchemasService.PollRegistries:input_type -> isthmus.control.v1.PollRegistriesRequest
-	5,  // 59: isthmus.control.v1.SchemasService.FindSchema:output_type -> isthmus.control.v1.FindSchemaResponse
-	9,  // 60: isthmus.control.v1.SchemasService.ListSubjects:output_type -> isthmus.control.v1.ListSubjectsResponse
-	11, // 61: isthmus.control.v1.SchemasService.SubmitSchema:output_type -> isthmus.control.v1.SubmitSchemaResponse
-	14, // 62: isthmus.control.v1.SchemasService.ChangeSubject:output_type -> isthmus.control.v1.ChangeSubjectResponse
-	21, // 63: isthmus.control.v1.SchemasService.ListTopicSchemas:output_type -> isthmus.control.v1.ListTopicSchemasResponse
-	23, // 64: isthmus.control.v1.SchemasService.AlterTopicSchemas:output_type -> isthmus.control.v1.AlterTopicSchemasResponse
-	25, // 65: isthmus.control.v1.SchemasService.CopySchema:output_type -> isthmus.control.v1.CopySchemaResponse
-	27, // 66: isthmus.control.v1.SchemasService.PollRegistries:output_type -> isthmus.control.v1.PollRegistriesResponse
-	59, // [59:67] is the sub-list for method output_type
-	51, // [51:59] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	18, // 25: isthmus.control.v1.TopicSchemas.schemas:type_name -> isthmus.control.v1.TopicSchema
+	19, // 26: isthmus.control.v1.TopicSchemas.breaks:type_name -> isthmus.control.v1.SchemaBreak
+	20, // 27: isthmus.control.v1.TopicSchemas.wanted:type_name -> isthmus.control.v1.WantedSchema
+	39, // 28: isthmus.control.v1.TopicSchemas.fields:type_name -> isthmus.schema.v1.Field
+	17, // 29: isthmus.control.v1.TopicSchemas.words:type_name -> isthmus.control.v1.FieldWords
+	16, // 30: isthmus.control.v1.TopicSchemas.derived:type_name -> isthmus.control.v1.Derivation
+	2,  // 31: isthmus.control.v1.ListTopicSchemasRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
+	1,  // 32: isthmus.control.v1.ListTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	15, // 33: isthmus.control.v1.ListTopicSchemasResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
+	1,  // 34: isthmus.control.v1.AlterTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	37, // 35: isthmus.control.v1.CopySchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	1,  // 36: isthmus.control.v1.CopySchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	16, // 37: isthmus.control.v1.DeriveSchemaRequest.from:type_name -> isthmus.control.v1.Derivation
+	37, // 38: isthmus.control.v1.DeriveSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	1,  // 39: isthmus.control.v1.DeriveSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	36, // 40: isthmus.control.v1.PollRegistriesRequest.faults:type_name -> isthmus.control.v1.PollRegistriesRequest.FaultsEntry
+	1,  // 41: isthmus.control.v1.PollRegistriesResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	15, // 42: isthmus.control.v1.PollRegistriesResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
+	40, // 43: isthmus.control.v1.StoredSchema.schema:type_name -> isthmus.schema.v1.Schema
+	17, // 44: isthmus.control.v1.SchemasCommand.words:type_name -> isthmus.control.v1.FieldWords
+	34, // 45: isthmus.control.v1.SchemasCommand.add:type_name -> isthmus.control.v1.AddSchema
+	12, // 46: isthmus.control.v1.SchemasCommand.change:type_name -> isthmus.control.v1.ChangeSubjectRequest
+	23, // 47: isthmus.control.v1.SchemasCommand.alter:type_name -> isthmus.control.v1.AlterTopicSchemasRequest
+	25, // 48: isthmus.control.v1.SchemasCommand.progress:type_name -> isthmus.control.v1.CopySchemaRequest
+	19, // 49: isthmus.control.v1.SchemasCommand.compared:type_name -> isthmus.control.v1.SchemaBreak
+	19, // 50: isthmus.control.v1.SchemasCommand.notified:type_name -> isthmus.control.v1.SchemaBreak
+	33, // 51: isthmus.control.v1.SchemasCommand.derive:type_name -> isthmus.control.v1.AddDerivedSchema
+	31, // 52: isthmus.control.v1.AddDerivedSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
+	16, // 53: isthmus.control.v1.AddDerivedSchema.from:type_name -> isthmus.control.v1.Derivation
+	31, // 54: isthmus.control.v1.AddSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
+	38, // 55: isthmus.control.v1.AddSchema.references:type_name -> isthmus.schema.v1.Reference
+	19, // 56: isthmus.control.v1.AddSchema.break:type_name -> isthmus.control.v1.SchemaBreak
+	25, // 57: isthmus.control.v1.AddSchema.copy:type_name -> isthmus.control.v1.CopySchemaRequest
+	4,  // 58: isthmus.control.v1.SchemasService.FindSchema:input_type -> isthmus.control.v1.FindSchemaRequest
+	8,  // 59: isthmus.control.v1.SchemasService.ListSubjects:input_type -> isthmus.control.v1.ListSubjectsRequest
+	10, // 60: isthmus.control.v1.SchemasService.SubmitSchema:input_type -> isthmus.control.v1.SubmitSchemaRequest
+	12, // 61: isthmus.control.v1.SchemasService.ChangeSubject:input_type -> isthmus.control.v1.ChangeSubjectRequest
+	21, // 62: isthmus.control.v1.SchemasService.ListTopicSchemas:input_type -> isthmus.control.v1.ListTopicSchemasRequest
+	23, // 63: isthmus.control.v1.SchemasService.AlterTopicSchemas:input_type -> isthmus.control.v1.AlterTopicSchemasRequest
+	25, // 64: isthmus.control.v1.SchemasService.CopySchema:input_type -> isthmus.control.v1.CopySchemaRequest
+	29, // 65: isthmus.control.v1.SchemasService.PollRegistries:input_type -> isthmus.control.v1.PollRegistriesRequest
+	27, // 66: isthmus.control.v1.SchemasService.DeriveSchema:input_type -> isthmus.control.v1.DeriveSchemaRequest
+	5,  // 67: isthmus.control.v1.SchemasService.FindSchema:output_type -> isthmus.control.v1.FindSchemaResponse
+	9,  // 68: isthmus.control.v1.SchemasService.ListSubjects:output_type -> isthmus.control.v1.ListSubjectsResponse
+	11, // 69: isthmus.control.v1.SchemasService.SubmitSchema:output_type -> isthmus.control.v1.SubmitSchemaResponse
+	14, // 70: isthmus.control.v1.SchemasService.ChangeSubject:output_type -> isthmus.control.v1.ChangeSubjectResponse
+	22, // 71: isthmus.control.v1.SchemasService.ListTopicSchemas:output_type -> isthmus.control.v1.ListTopicSchemasResponse
+	24, // 72: isthmus.control.v1.SchemasService.AlterTopicSchemas:output_type -> isthmus.control.v1.AlterTopicSchemasResponse
+	26, // 73: isthmus.control.v1.SchemasService.CopySchema:output_type -> isthmus.control.v1.CopySchemaResponse
+	30, // 74: isthmus.control.v1.SchemasService.PollRegistries:output_type -> isthmus.control.v1.PollRegistriesResponse
+	28, // 75: isthmus.control.v1.SchemasService.DeriveSchema:output_type -> isthmus.control.v1.DeriveSchemaResponse
+	67, // [67:76] is the sub-list for method output_type
+	58, // [58:67] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_schemas_proto_init() }
@@ -3100,14 +3426,15 @@ func file_control_controlpb_schemas_proto_init() {
 		(*ChangeSubjectRequest_ReadWrite)(nil),
 	}
 	file_control_controlpb_schemas_proto_msgTypes[12].OneofWrappers = []any{}
-	file_control_controlpb_schemas_proto_msgTypes[21].OneofWrappers = []any{}
-	file_control_controlpb_schemas_proto_msgTypes[28].OneofWrappers = []any{
+	file_control_controlpb_schemas_proto_msgTypes[22].OneofWrappers = []any{}
+	file_control_controlpb_schemas_proto_msgTypes[31].OneofWrappers = []any{
 		(*SchemasCommand_Add)(nil),
 		(*SchemasCommand_Change)(nil),
 		(*SchemasCommand_Alter)(nil),
 		(*SchemasCommand_Progress)(nil),
 		(*SchemasCommand_Compared)(nil),
 		(*SchemasCommand_Notified)(nil),
+		(*SchemasCommand_Derive)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3115,7 +3442,7 @@ func file_control_controlpb_schemas_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_schemas_proto_rawDesc), len(file_control_controlpb_schemas_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   32,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

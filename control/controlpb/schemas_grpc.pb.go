@@ -32,6 +32,7 @@ const (
 	SchemasService_AlterTopicSchemas_FullMethodName = "/isthmus.control.v1.SchemasService/AlterTopicSchemas"
 	SchemasService_CopySchema_FullMethodName        = "/isthmus.control.v1.SchemasService/CopySchema"
 	SchemasService_PollRegistries_FullMethodName    = "/isthmus.control.v1.SchemasService/PollRegistries"
+	SchemasService_DeriveSchema_FullMethodName      = "/isthmus.control.v1.SchemasService/DeriveSchema"
 )
 
 // SchemasServiceClient is the client API for SchemasService service.
@@ -54,6 +55,8 @@ type SchemasServiceClient interface {
 	CopySchema(ctx context.Context, in *CopySchemaRequest, opts ...grpc.CallOption) (*CopySchemaResponse, error)
 	// PollRegistries is for the same agents, about once a second. They report how their registries are, and learn what to copy.
 	PollRegistries(ctx context.Context, in *PollRegistriesRequest, opts ...grpc.CallOption) (*PollRegistriesResponse, error)
+	// DeriveSchema is for the agents that copy a filtered mirror. It gives the mirror a schema for the values that pass. From rules 18 on.
+	DeriveSchema(ctx context.Context, in *DeriveSchemaRequest, opts ...grpc.CallOption) (*DeriveSchemaResponse, error)
 }
 
 type schemasServiceClient struct {
@@ -144,6 +147,16 @@ func (c *schemasServiceClient) PollRegistries(ctx context.Context, in *PollRegis
 	return out, nil
 }
 
+func (c *schemasServiceClient) DeriveSchema(ctx context.Context, in *DeriveSchemaRequest, opts ...grpc.CallOption) (*DeriveSchemaResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeriveSchemaResponse)
+	err := c.cc.Invoke(ctx, SchemasService_DeriveSchema_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SchemasServiceServer is the server API for SchemasService service.
 // All implementations must embed UnimplementedSchemasServiceServer
 // for forward compatibility.
@@ -164,6 +177,8 @@ type SchemasServiceServer interface {
 	CopySchema(context.Context, *CopySchemaRequest) (*CopySchemaResponse, error)
 	// PollRegistries is for the same agents, about once a second. They report how their registries are, and learn what to copy.
 	PollRegistries(context.Context, *PollRegistriesRequest) (*PollRegistriesResponse, error)
+	// DeriveSchema is for the agents that copy a filtered mirror. It gives the mirror a schema for the values that pass. From rules 18 on.
+	DeriveSchema(context.Context, *DeriveSchemaRequest) (*DeriveSchemaResponse, error)
 	mustEmbedUnimplementedSchemasServiceServer()
 }
 
@@ -197,6 +212,9 @@ func (UnimplementedSchemasServiceServer) CopySchema(context.Context, *CopySchema
 }
 func (UnimplementedSchemasServiceServer) PollRegistries(context.Context, *PollRegistriesRequest) (*PollRegistriesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method PollRegistries not implemented")
+}
+func (UnimplementedSchemasServiceServer) DeriveSchema(context.Context, *DeriveSchemaRequest) (*DeriveSchemaResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeriveSchema not implemented")
 }
 func (UnimplementedSchemasServiceServer) mustEmbedUnimplementedSchemasServiceServer() {}
 func (UnimplementedSchemasServiceServer) testEmbeddedByValue()                        {}
@@ -363,6 +381,24 @@ func _SchemasService_PollRegistries_Handler(srv interface{}, ctx context.Context
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SchemasService_DeriveSchema_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeriveSchemaRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SchemasServiceServer).DeriveSchema(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SchemasService_DeriveSchema_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SchemasServiceServer).DeriveSchema(ctx, req.(*DeriveSchemaRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // SchemasService_ServiceDesc is the grpc.ServiceDesc for SchemasService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -401,6 +437,10 @@ var SchemasService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "PollRegistries",
 			Handler:    _SchemasService_PollRegistries_Handler,
+		},
+		{
+			MethodName: "DeriveSchema",
+			Handler:    _SchemasService_DeriveSchema_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -179,6 +179,10 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 	if text := deleteProblem(st, x, rules); text != "" {
 		x.FilterProblems = append(x.FilterProblems, text)
 	}
+	if t, _ := st.TopicByName(x.GetTopic()); rules.DropsFieldsOfSchemas() && st.MayHaveZeros(t.ID) {
+		x.FilterWarnings = append(x.FilterWarnings, "its earlier records may have zeros for the dropped fields, which look like data. "+
+			"Once all agents that copy it are upgraded, copy them again: isthmus mirror alter "+x.GetTopic()+" --history")
+	}
 	x.FilterWarnings = append(rules.SureLeaks(), x.FilterWarnings...)
 }
 

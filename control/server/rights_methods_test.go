@@ -94,6 +94,7 @@ func decisions(w *partners) map[string]decision {
 		"Files/SetLabels":    {"own", &controlpb.SetLabelsRequest{Labels: &controlpb.Labels{Share: "orders", Labels: []*controlpb.Label{{Object: "x", File: "x"}}}}},
 
 		"Schemas/FindSchema": {may: everybody}, "Schemas/ListSubjects": {may: everybody}, "Schemas/CopySchema": {}, "Schemas/PollRegistries": {},
+		"Schemas/DeriveSchema":      {},
 		"Schemas/ListTopicSchemas":  {everybody, &controlpb.ListTopicSchemasRequest{Fields: true}},
 		"Schemas/SubmitSchema":      {everybody, registration("paid-value", avro("paid", "b"))}, // refusals of these two are in their answers
 		"Schemas/ChangeSubject":     {everybody, deletion("paid-value", 1, false)},

@@ -44,6 +44,24 @@ func (s *schemasService) CopySchema(ctx context.Context, r *controlpb.CopySchema
 	return answer, err
 }
 
+// DeriveSchema gives a filtered mirror a schema that its agent has derived.
+func (s *schemasService) DeriveSchema(ctx context.Context, r *controlpb.DeriveSchemaRequest) (answer *controlpb.DeriveSchemaResponse, err error) {
+	answer = &controlpb.DeriveSchemaResponse{}
+	answer.Refusal, err = s.serveCopier(ctx, r.GetSession(), func(c schemaCall) error {
+		return c.parsing(ctx, func(step schemacheck.Step) error {
+			command, guid, err := schemacheck.DeriveCommand(r, step)
+			if err == nil {
+				err = c.execute(ctx, command)
+			}
+			if err != nil {
+				return err
+			}
+			return c.view(ctx, func(v registry.View) (err error) { answer.Id, err = v.DerivedID(r.GetTopicId(), guid); return err })
+		})
+	})
+	return answer, err
+}
+
 // PollRegistries takes an agent's report, and tells it what to copy.
 func (s *schemasService) PollRegistries(ctx context.Context, r *controlpb.PollRegistriesRequest) (answer *controlpb.PollRegistriesResponse, err error) {
 	answer = &controlpb.PollRegistriesResponse{}

@@ -30,7 +30,8 @@ type Selection struct {
 	With     string // in JSON any value, and otherwise the content of a string
 }
 
-var whole = &Selection{Rest: true}
+// Everything is the selection of a value that passes whole.
+var Everything = &Selection{Rest: true}
 
 // Whole reports whether everything passes, whatever its type.
 func (s *Selection) Whole() bool { return s.Rest && len(s.Fields) == 0 }
@@ -40,7 +41,7 @@ func (s *Selection) Of(name string) *Selection {
 	if inner := s.Fields[name]; inner != nil || !s.Rest {
 		return inner
 	}
-	return whole
+	return Everything
 }
 
 // At returns the selection at the end of a path, or nil.
@@ -49,6 +50,41 @@ func (s *Selection) At(path Path) *Selection {
 		s = s.Of(path[i])
 	}
 	return s
+}
+
+// Within returns what passes of a value of which only the fields in limit are data.
+func (s *Selection) Within(limit *Selection) *Selection {
+	switch {
+	case s == nil || limit == nil:
+		return nil
+	case s.Action != Open || limit.Action != Open || limit.Whole():
+		return s
+	}
+	both := &Selection{Path: s.Path, Fields: map[string]*Selection{}, Rest: s.Rest && limit.Rest, Numbered: s.Numbered}
+	either := maps.Clone(limit.Fields) // to visit a name twice would double the work at each level
+	for name := range s.Fields {
+		if limit.Rest {
+			either[name] = nil
+		}
+	}
+	for name := range either {
+		if inner := s.Of(name).Within(limit.Of(name)); inner != nil {
+			both.Fields[name] = inner
+		}
+	}
+	return both
+}
+
+// Reaches reports whether the path of a condition leads to something that passes. Such a path may have positions in lists.
+func (s *Selection) Reaches(path Path) bool {
+	for _, name := range path {
+		if _, position := Index(name); s.Action == Open && (!position || s.Numbered) {
+			if s = s.Of(name); s == nil {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // Add lets a leaf pass. If the path ends with *, everything below it is kept.

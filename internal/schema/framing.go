@@ -57,13 +57,19 @@ func CutTag(b []byte) (tag Tag, rest []byte, ok bool) {
 }
 
 // AreIndexes reports whether b is a count and exactly that many numbers. Those follow the tag in a header for Protobuf.
-func AreIndexes(b []byte) bool {
+func AreIndexes(b []byte) bool { return len(b) > 0 && IndexesLen(b) == len(b) }
+
+// IndexesLen returns the length of the count and the numbers with which b begins, or 0 if it doesn't.
+func IndexesLen(b []byte) (length int) {
 	count, n := binary.Varint(b)
 	for ; n > 0 && count > 0; count-- {
-		b = b[n:]
-		_, n = binary.Varint(b)
+		length += n
+		_, n = binary.Varint(b[length:])
 	}
-	return n > 0 && n == len(b) && count == 0
+	if n <= 0 || count != 0 {
+		return 0
+	}
+	return length + n
 }
 
 // AppendID appends the prefix that names a schema by its id.

@@ -114,7 +114,7 @@ func (c *Copier) step(ctx context.Context, job *importJob) error {
 	if topic != job.topic || v.Version > job.latest { // a deleted version must not become the latest here
 		v.Version = 0
 	}
-	return c.store(ctx, want{topic: job.topic, topicID: job.topicID, key: key}, found{b, named, v.Version})
+	return c.store(ctx, want{topic: job.topic, topicID: job.topicID, key: key}, found{bundle: b, named: named, version: v.Version})
 }
 
 // subjectsFor returns the subjects that may leave for a topic.

@@ -51,11 +51,12 @@ type lookup struct {
 
 // answer has neither bytes nor an error if there is no such schema for the topic.
 type answer struct {
-	schema *formats.Schema
-	bytes  int
-	err    error
-	began  time.Time
-	healed time.Time // that of Values, when the answer came
+	schema      *formats.Schema
+	id, version int32 // as in found
+	bytes       int
+	err         error
+	began       time.Time
+	healed      time.Time // that of Values, when the answer came
 }
 
 // Values returns an empty cache, which reads until life ends. Its schemas take about this many bytes, or what one of them needs.
@@ -72,6 +73,15 @@ func (c *Copier) Values(life context.Context, memory int) *Values {
 func (v *Values) Schema(ctx context.Context, topic string, tag schema.Tag, since time.Time) (*formats.Schema, error) {
 	a := v.get(ctx, lookup{topic: topic, tag: tag}, since.Add(lagTime))
 	return a.schema, a.err
+}
+
+// Origin returns the id of a schema that Schema has found, and its version in the topic's subject or 0.
+func (v *Values) Origin(ctx context.Context, topic string, tag schema.Tag) (id, version int32, _ error) {
+	a := v.get(ctx, lookup{topic: topic, tag: tag}, time.Time{})
+	if a.schema == nil {
+		return 0, 0, cmp.Or(a.err, errLagging)
+	}
+	return a.id, a.version, nil
 }
 
 var errLagging = fmt.Errorf("the registry lacks it so far, and gets %v to catch up", lagTime)
@@ -138,6 +148,7 @@ func (v *Values) readSchema(ctx context.Context, l lookup, a *answer) error {
 	if a.schema, err = formats.Parse(got.bundle); err != nil {
 		return &fault{public: "the agent can't parse the registry's schema, and its log says why", cause: err}
 	}
+	a.id, a.version = got.named.ID, got.version
 	a.bytes = parsedBase + parsedFactor*proto.Size(got.bundle)
 	return nil
 }

@@ -33,6 +33,8 @@ type attempt struct {
 	version      int32     // in the topic's own subject, even if that may not leave
 	missing      bool
 	marked       bool // the control plane has it as missing
+	seenHere     bool // the topic gets a built-in schema unless the registry has the id
+	taken        bool // the registry has the id
 	trouble      string
 }
 
@@ -49,7 +51,7 @@ func (c *Copier) dueWants(topics []*controlpb.TopicSchemas) (due []want) {
 		for _, x := range slices.SortedFunc(slices.Values(t.GetWanted()), func(a, b *controlpb.WantedSchema) int { return cmp.Compare(a.GetId(), b.GetId()) }) {
 			w := want{t.GetTopic(), string(t.GetTopicId()), schema.NewTag(x.GetId(), x.GetGuid()), x.GetKey()}
 			a := before[w]
-			a.marked = x.GetMissing()
+			a.marked, a.seenHere = x.GetMissing(), x.GetSeenHere()
 			if c.tried[w] = a; time.Now().Before(a.again) && (a.marked || !a.missing) {
 				continue
 			}
@@ -99,7 +101,7 @@ func (c *Copier) copyWanted(ctx context.Context, due []want) error {
 		}
 		if c.tried[w] = a; !a.marked && c.marks.Allow() {
 			q := c.about(w)
-			q.Missing, q.Version = true, a.version
+			q.Missing, q.Version, q.Taken = true, a.version, a.taken
 			if err := c.control.CopySchema(ctx, q); err != nil {
 				return fmt.Errorf("mark schema %v of topic %s as missing: %w", w.tag, w.topic, err)
 			}
@@ -120,10 +122,11 @@ func (c *Copier) try(ctx context.Context, w want) (attempt, error) {
 	}
 	// Filters withhold the records of a missing schema for good. So a refusal marks no value's schema.
 	now, last := time.Now(), c.tried[w]
-	a := attempt{again: now.Add(retryInterval), version: got.version, marked: last.marked}
+	a := attempt{again: now.Add(retryInterval), version: got.version, marked: last.marked, taken: got.exists}
 	if f.unfit && (w.key || f != errForbidden) {
 		a.first = cmp.Or(last.first, now)
-		if a.missing = a.marked || now.Sub(a.first) >= lagTime; !a.missing {
+		ours := last.seenHere && !a.taken // only another cluster of isthmus has such ids, and its registry doesn't lag
+		if a.missing = a.marked || ours || now.Sub(a.first) >= lagTime; !a.missing {
 			a.again = now.Add(min(now.Sub(a.first), lagTime-now.Sub(a.first)))
 		}
 	}
@@ -146,6 +149,7 @@ type found struct {
 	bundle  *schemapb.Bundle
 	named   schema.Tag // its id, and its GUID if the registry has GUIDs
 	version int32      // in the topic's own subject, if any
+	exists  bool       // also if it may not leave
 }
 
 // read returns a schema that may leave for the topic. For a schema that may not, it returns only the version.
@@ -155,13 +159,14 @@ func (c *Copier) read(ctx context.Context, w want) (got found, _ error) {
 		return got, err
 	}
 	mayLeave := false
+	got.exists = len(versions) > 0
 	for _, v := range versions {
 		if mayLeave = mayLeave || c.registry.MayLeave(v.Subject, w.topic); c.registry.Local(v.Subject) == schema.SubjectOf(w.topic, w.key) {
 			got.version = max(got.version, v.Version)
 		}
 	}
 	if !mayLeave {
-		if len(versions) > 0 {
+		if got.exists {
 			c.rate.Warn(fmt.Sprint(w.topic, w.key), "records name a schema that may not leave the registry: if it should, add its subject to the source's file",
 				"topic", w.topic, "id", w.tag, "of_keys", w.key, "subject", fmt.Sprintf("%.200s", versions[0].Subject))
 		}

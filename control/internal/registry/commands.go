@@ -42,6 +42,8 @@ func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execut
 			return x.copySchema(op.Add)
 		}
 		return x.register(op.Add, c.GetWords())
+	case *controlpb.SchemasCommand_Derive:
+		return x.derive(op.Derive, c.GetSession())
 	case *controlpb.SchemasCommand_Change:
 		return x.changeSubject(op.Change)
 	case *controlpb.SchemasCommand_Alter:

@@ -91,7 +91,11 @@ func (r *Registry) Refilter(id topic.ID, emptied bool) {
 
 func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
 	f, source := r.host.Filter(id)
+	kept := r.forgetDerived(x)
 	goes := func(key bool, builtIn, outside int32) bool {
+		if !key && outside == 0 && kept[builtIn] {
+			return false
+		}
 		return r.byRecords(id) || !passes(f, key, r.texts[builtIn]) || (source != nil && !r.has(source.ID, key, builtIn, outside))
 	}
 	x.Schemas = slices.DeleteFunc(x.Schemas, func(e *controlpb.TopicSchema) bool { return goes(e.GetKey(), e.GetId(), e.GetOutsideId()) })

@@ -19,6 +19,10 @@ type Host interface {
 	Mirrored(id topic.ID) (mirror, inherits bool)
 	// Filter returns a mirror's filter, and the mirror's source topic if that is in this cluster. Each result may be nil.
 	Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Topic)
+	// FilterVersion returns the version of a mirror's filter.
+	FilterVersion(id topic.ID) uint32
+	// Copies reports whether a session's agent may copy records to a topic that exists, as a member of the group of that mirror.
+	Copies(session uint64, id topic.ID) bool
 	// OutsideName returns the name by which an outside registry knows a topic. A mirror of a Kafka cluster has its source's name there.
 	OutsideName(t *topic.Topic) string
 	Time() int64

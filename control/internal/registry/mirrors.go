@@ -149,6 +149,10 @@ func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follow
 			}
 		}
 	}
+	for id, age := range r.derivedAges(t.ID) {
+		at := entryKey{t.ID, id, false}
+		place[at], newest[false] = max(place[at], age), max(newest[false], age)
+	}
 	for _, e := range lacking {
 		history := len(old.GetSchemas()) == 0 || place[keyOf(t.ID, e)] < newest[e.GetKey()] // a new mirror has no readers to break
 		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), OutsideGuid: e.GetOutsideGuid(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
@@ -171,10 +175,14 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 	old, _ := r.subjects.Get(topicHolder(mirror) + name)
 	f, _ := r.host.Filter(mirror)
 	versions := from.GetVersions()
+	has := func(v *controlpb.SubjectVersion) bool {
+		return r.has(mirror, key, v.GetId(), v.GetOutsideId()) || gets(key, v.GetId(), v.GetOutsideId())
+	}
+	if !key {
+		versions = r.derivedVersions(mirror, versions, has)
+	}
 	if r.byRecords(mirror) {
-		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
-			return r.has(mirror, key, v.GetId(), v.GetOutsideId()) || gets(key, v.GetId(), v.GetOutsideId())
-		})
+		versions = base.Those(versions, has)
 	} else if !passes(f, key, nil) {
 		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
 			// Keep a version if the mirror's filter allows its schema, or if the mirror got that schema under an earlier filter.

@@ -189,7 +189,8 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		return nil, nil
 	}
 	var version *controlpb.SubjectVersion
-	if _, err := p.version(q.GetVersion(), true); err != nil && q.GetVersion() > 0 && (lacks || !x.GetPromoted()) {
+	taken, err := p.version(q.GetVersion(), true)
+	if free := err != nil || (lacks && c.r.derivedBefore(c.topic.ID, taken.GetId())); free && q.GetVersion() > 0 && (lacks || !x.GetPromoted()) {
 		version = &controlpb.SubjectVersion{Version: q.GetVersion(), OutsideId: outside}
 	}
 	if !lacks && version == nil && !wanted && len(had.GetOutsideGuid()) >= len(guid.GUIDBytes()) {
@@ -204,7 +205,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		id := c.r.storeAs(draft, builtIn).ID()
 		if version != nil {
 			version.Id, version.Payer = id, c.payer
-			c.addVersion(p, version)
+			c.replaceVersion(p, version)
 		}
 		// If none of the topic's records uses a schema yet, the copied schema can't break a reader, and needs no comparison.
 		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted
@@ -249,6 +250,9 @@ func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 	}
 	inSubject := q.GetVersion() > 0 && c.r.host.Rules() >= base.RegistryRules // the topic's own subject has the schema, but may not leave
 	changed := edit(x.Wanted, news, func(w *controlpb.WantedSchema) { w.Missing, w.Likely = true, w.GetLikely() || inSubject })
+	if at := slices.IndexFunc(c.r.Of(c.topic.ID).GetWanted(), news); at >= 0 && !q.GetTaken() {
+		c.takeSeen(x, at)
+	}
 	if q.GetImported() && x.GetImporting() {
 		x.Importing, changed = false, true
 	}
@@ -256,4 +260,15 @@ func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 		return nil, nil
 	}
 	return func() { c.r.setTopic(x) }, nil
+}
+
+// takeSeen gives a topic the built-in schema with a wanted id, if the writer has seen that schema. The outside registry lacks the id, so it
+// can mean no other. Without room, the id stays missing.
+func (c change) takeSeen(x *controlpb.TopicSchemas, at int) {
+	w := x.GetWanted()[at]
+	text := c.r.texts[w.GetId()]
+	if w.GetSeenHere() && text != nil && c.fits(c.r.placeIn(c.topic, w.GetKey()), text, nil, true) == nil {
+		addEntry(x, &controlpb.TopicSchema{Id: text.ID(), Key: w.GetKey(), Used: true, Payer: c.payer})
+		x.Wanted = slices.Delete(x.Wanted, at, at+1)
+	}
 }

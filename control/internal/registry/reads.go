@@ -31,6 +31,8 @@ func (v View) Find(q *controlpb.FindSchemaRequest) (*controlpb.FindSchemaRespons
 		return answer, schema.NotFound()
 	case only == nil: // a built-in schema comes first, so that no outside registry can replace it
 		holders = v.holders(t)
+	case tag.ID != 0 && v.r.mayCollide(only.ID) && slices.ContainsFunc(v.r.Of(only.ID).GetWanted(), wants(tag, false)):
+		// The topic may hold the schema with that id as an import, but its records mean the outside registry's.
 	case t != nil && v.r.holders[t.ID()][topicHolder(only.ID)] > 0 && v.r.outside(only.ID, tag) == nil:
 		holders = []string{topicHolder(only.ID)}
 	}

@@ -67,6 +67,7 @@ func (v View) describeTopic(t *topic.Topic, schemas bool) *controlpb.TopicSchema
 	}
 	x := v.r.editTopic(t.ID)
 	x.Topic, x.Share, x.Latest, x.Words = t.Name, t.Share, v.r.latest(x), nil
+	x.Derived, x.Former = nil, nil
 	x.AwaitsSchema = v.r.awaitsSchema(t.ID)
 	if !schemas {
 		x.Schemas = nil

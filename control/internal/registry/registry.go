@@ -198,7 +198,7 @@ func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
 	return &controlpb.TopicSchemas{
 		TopicId: id[:], Schemas: slices.Clone(x.GetSchemas()), Breaks: slices.Clone(x.GetBreaks()), Wanted: slices.Clone(x.GetWanted()),
 		Contract: x.GetContract(), ListFields: x.GetListFields(), Registry: x.GetRegistry(), RegistryGroup: x.GetRegistryGroup(),
-		Promoted: x.GetPromoted(), Importing: x.GetImporting(), Words: x.GetWords(),
+		Promoted: x.GetPromoted(), Importing: x.GetImporting(), Words: x.GetWords(), Derived: slices.Clone(x.GetDerived()), Former: x.GetFormer(),
 	}
 }
 
@@ -206,7 +206,7 @@ func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
 func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 	id, key := topic.ID(x.GetTopicId()), string(x.GetTopicId())
 	old, _ := r.topics.Delete(key)
-	if len(x.GetSchemas())+len(x.GetBreaks())+len(x.GetWanted()) > 0 || x.GetContract() || x.GetListFields() || x.GetRegistry() != "" {
+	if len(x.GetSchemas())+len(x.GetBreaks())+len(x.GetWanted())+len(x.GetFormer()) > 0 || x.GetContract() || x.GetListFields() || x.GetRegistry() != "" {
 		r.topics.Set(key, x)
 	}
 	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {

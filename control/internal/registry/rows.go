@@ -105,7 +105,7 @@ func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused []int32, out
 		case e.GetUsed():
 		case e != nil:
 			unused = append(unused, keyOf(t, e).id)
-		case n.seen[text] && !foreign:
+		case n.seen[text] && !foreign && (tag.ID == 0 || !r.mayCollide(t)):
 			if !slices.Contains(lacking, text) {
 				lacking = append(lacking, text)
 			}
@@ -114,6 +114,12 @@ func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused []int32, out
 		}
 	}
 	return unused, outside, lacking
+}
+
+// mayCollide reports whether an id in a topic's records may be that of another cluster's schema, although a schema here has it too. The
+// topic's outside registry is then asked first.
+func (r *Registry) mayCollide(t topic.ID) bool {
+	return r.host.Rules() >= base.DerivedSchemaRules && r.Of(t).GetRegistry() != "" && !r.Of(t).GetPromoted()
 }
 
 // tagsOf returns the ids and GUIDs of a list.
@@ -172,7 +178,11 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bo
 	edit(x.Schemas, func(e *controlpb.TopicSchema) bool {
 		return e.GetKey() == key && slices.Contains(unused, keyOf(t.ID, e).id)
 	}, func(e *controlpb.TopicSchema) { e.Used = true })
-	r.want(x, outside, key)
+	if r.want(x, outside, key); r.mayCollide(t.ID) && !mirror {
+		edit(x.Wanted, func(w *controlpb.WantedSchema) bool {
+			return w.GetKey() == key && slices.Contains(outside, TagOf(w)) && n.seen[r.texts[w.GetId()]]
+		}, func(w *controlpb.WantedSchema) { w.SeenHere = true })
+	}
 	r.setTopic(x)
 	return true
 }

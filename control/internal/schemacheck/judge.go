@@ -177,7 +177,7 @@ func (c *Candidate) conflictsWith(v registry.Version, level schema.Level) (all [
 func CopyCommand(q *controlpb.CopySchemaRequest, step Step) (*controlpb.SchemasCommand, error) {
 	logged := &controlpb.CopySchemaRequest{
 		Registry: q.GetRegistry(), OutsideId: q.GetOutsideId(), Key: q.GetKey(), Version: q.GetVersion(), Missing: q.GetMissing(), Imported: q.GetImported(),
-		Guid: schema.NewTag(0, q.GetGuid()).GUIDBytes(),
+		Guid: schema.NewTag(0, q.GetGuid()).GUIDBytes(), Taken: q.GetTaken(),
 	}
 	command := &controlpb.SchemasCommand{TopicId: q.GetTopicId(), Op: &controlpb.SchemasCommand_Progress{Progress: logged}}
 	if q.GetMissing() || q.GetImported() {

@@ -1,11 +1,9 @@
 package filter
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/hex"
 	"errors"
-	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -18,6 +16,7 @@ type Filter struct {
 	key       []byte
 	compacted bool
 	asWritten bool
+	kept      keptHeaders
 }
 
 // New returns a Filter. key is from Secret.Key, and may be nil unless the rules hash. compacted is about the source.
@@ -145,23 +144,19 @@ func (r *Reader) pass(f *Filter, selection *field.Selection) (_ *record.Content,
 	if err != nil {
 		return nil, err
 	}
-	x := r.runningOf(f)
-	if r.out.Value, err = v.selected(r.written, selection, x); err != nil {
+	if x := r.runningOf(f); v.schema != nil {
+		err = r.passValue(f, x, v, selection)
+	} else if r.out.Value, err = v.json.Select(r.written[:0], selection, x.hasher, x.numbers); err == nil {
+		r.written = r.out.Value // without a tag, because fields that its schema requires may be gone
+	}
+	if err != nil {
 		return nil, err
 	}
-	if r.written = r.out.Value; len(r.written)+len(r.hashes) > field.MaxBytes {
+	if len(r.written)+len(r.hashes) > field.MaxBytes {
 		return nil, field.TooLarge
 	}
-	if v.schema != nil {
-		if v.prefix == nil {
-			err = r.addSchemaHeader(schema.ValueHeader)
-		}
-		err = cmp.Or(err, r.addKeptHeader(rules, x, v))
-	}
-	if err == nil {
-		r.watchValue(rules, v)
-	}
-	return &r.out, err
+	r.watchValue(rules, v)
+	return &r.out, nil
 }
 
 // reserves reports whether a header never passes by being named. The filter writes some headers itself. When a row gets another key,
@@ -176,44 +171,15 @@ func (r *Rules) reserves(header string) bool {
 	return false
 }
 
-// addKeptHeader lets readers tell the zeros of dropped fields from data.
-func (r *Reader) addKeptHeader(rules *Rules, x *running, v *value) error {
-	earlier, err := r.header(field.KeptHeader)
-	if err == nil && (!x.hasKept || !bytes.Equal(earlier.Text, x.earlier)) {
-		x.kept, err = rules.Written().Kept(earlier.Text)
-		x.earlier, x.hasKept = append(x.earlier[:0], earlier.Text...), true
-		if x.had, x.left = field.ParseKept(x.earlier), nil; x.had != nil && rules.Written().HashesDropped(x.had) {
-			x.left = field.ParseKept(x.kept)
-		}
-	}
-	// The hash of a zero would look like data, and readers would then ignore the header. A header that a program has copied drops nothing.
-	if err == nil && x.left != nil {
-		if again, misfit := v.schema.Select(nil, v.payload, x.had, nil); misfit == nil && bytes.Equal(again, v.payload) {
-			hashed := value{schema: v.schema, prefix: v.prefix, inHeader: v.inHeader, payload: slices.Concat(v.payload[:v.inHeader], r.out.Value[len(v.prefix):])}
-			r.out.Value, err = hashed.selected(r.written, x.left, x) // not into nil, or an empty value would become a tombstone
-		}
-	}
-	if x.kept != nil {
-		r.out.Headers = append(r.out.Headers, record.Header{Key: keptHeader, Value: x.kept})
-	}
-	return err
-}
-
-var keptHeader = []byte(field.KeptHeader)
-
 // addKeyHeader lets readers decode a key that is kept.
 func (r *Reader) addKeyHeader(f *Filter) error {
 	mayHaveSchema := f.rules.format == Registry || f.rules.Whole()
 	if !mayHaveSchema || !f.rules.Shows(Part{Key: true}) {
 		return nil
 	}
-	return r.addSchemaHeader(schema.KeyHeader)
-}
-
-func (r *Reader) addSchemaHeader(name string) error {
-	tag, err := r.schemaHeader(name)
+	tag, err := r.schemaHeader(schema.KeyHeader)
 	if tag != nil {
-		r.out.Headers = append(r.out.Headers, record.Header{Key: []byte(name), Value: tag})
+		r.out.Headers = append(r.out.Headers, record.Header{Key: []byte(schema.KeyHeader), Value: tag})
 	}
 	return err
 }

@@ -85,13 +85,15 @@ func (s firstBytes) Type() string                               { return string(
 func (firstBytes) Vet([]byte) error                             { return nil }
 func (firstBytes) Find([]byte, field.Path) (field.Value, error) { return field.Value{}, nil }
 
-func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher) ([]byte, error) {
+func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher, _ *field.Layout) ([]byte, error) {
 	return append(out, payload[:2]...), nil
 }
 
-func (firstBytes) Defaults(string) map[string]string { return nil }
-func (firstBytes) Declared() map[string]bool         { return nil }
-func (firstBytes) ToJSON([]byte) ([]byte, error)     { return []byte("{}"), nil }
+func (firstBytes) DropsZeros([]byte, *field.Selection) (bool, error) { return false, nil }
+func (firstBytes) IsPart([]byte) bool                                { return false }
+func (firstBytes) Defaults(string) map[string]string                 { return nil }
+func (firstBytes) Declared() map[string]bool                         { return nil }
+func (firstBytes) ToJSON([]byte) ([]byte, error)                     { return []byte("{}"), nil }
 
 var errAway = errors.New("the registry is away")
 
@@ -100,6 +102,14 @@ func schemas(tag schema.Tag) (Schema, error) {
 		return nil, errAway
 	}
 	return map[int32]Schema{1: firstBytes(schema.JSON), 2: firstBytes(schema.Avro), 3: firstBytes(schema.Protobuf)}[tag.ID], nil
+}
+
+// derives gives all schemas the id 7, unless all fields pass.
+func derives(f *Filter, _ Schema, d Derivation) (Derived, error) {
+	if f.Selections(d)[0].Whole() {
+		return Derived{}, nil
+	}
+	return Derived{ID: 7}, nil
 }
 
 const tag = "\x00\x00\x00\x00"
@@ -159,12 +169,12 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 
 		{"format registry; keep a", false, "k|" + tag + "\x01" + `{"a":1,"b":"SECRET"}`, `-|{"a":1}`, ""},
 		{"format registry; keep a,@header.*", false, `k|{"a":1}` + valueID + tag + "\x01" + keyID + tag + "\x02", `-|{"a":1}`, ""},
-		{"format Avro; keep a", false, "k|" + tag + "\x02abSECRET", "-|" + tag + "\x02ab" + kept, ""},
+		{"format Avro; keep a", false, "k|" + tag + "\x02abSECRET", "-|" + tag + "\x07ab", ""},
 		{"format Avro; keep *", false, "k|" + tag + "\x02ab", "-|" + tag + "\x02ab", ""},
-		{"format Avro; keep a,b", false, "k|" + tag + "\x02ab|" + field.KeptHeader + `=["a","SECRET"]`, "-|" + tag + "\x02ab" + kept, ""},
-		{"format Avro; keep *", false, "k|" + tag + "\x02ab" + kept, "-|" + tag + "\x02ab" + kept, ""},
-		{"format registry; keep a,@key", false, "k|abSECRET" + valueID + tag + "\x02" + keyID + tag + "\x02", "k|ab" + keyID + tag + "\x02" + valueID + tag + "\x02" + kept, ""},
-		{"format protobuf; keep a", false, "k|aSECRET" + valueID + tag + "\x03\x00", "-|a" + valueID + tag + "\x03\x00" + kept, ""},
+		{"format Avro; keep a,b", false, "k|" + tag + "\x02ab|" + field.KeptHeader + `=["a","SECRET"]`, "-|" + tag + "\x07ab", ""},
+		{"format Avro; keep *", false, "k|" + tag + "\x02ab" + kept, "-|" + tag + "\x02ab", ""},
+		{"format registry; keep a,@key", false, "k|abSECRET" + valueID + tag + "\x02" + keyID + tag + "\x02", "k|ab" + keyID + tag + "\x02" + valueID + tag + "\x07", ""},
+		{"format protobuf; keep a", false, "k|aSECRET" + valueID + tag + "\x03\x00", "-|a" + valueID + tag + "\x07\x00", ""},
 		{"format registry; keep a", false, "k|ab" + valueID + tag + "\x02SECRET", "", "header for the id"},
 		{"format registry; keep a", false, "k|ab" + valueID + tag + "\x02\x00", "", "header for the id"},
 		{"format registry; keep a,@key", false, "k|" + tag + "\x02ab" + keyID + "SECRET", "", "header for the id"},
@@ -175,7 +185,7 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := NewReader(Schemas{Find: schemas})
+		r := NewReader(Schemas{Find: schemas, Derive: derives})
 		r.Reset(content(c.in))
 		for range 2 { // the second filter gets what the first has parsed
 			v, err := r.Apply(f)

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/derived"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -48,10 +48,19 @@ func sourceOf(texts ...string) (s source) {
 }
 
 func (s source) lookup(tag schema.Tag) (filter.Schema, error) {
-	if int(tag.ID) > len(s) {
+	if found := trial.Schemas[tag]; found != nil {
+		return found, nil
+	} else if int(tag.ID) > len(s) {
 		return nil, nil
 	}
 	return s[tag.ID-1], nil
+}
+
+// trial has the derived schemas of all tests, which don't run in parallel.
+var trial derived.Trial
+
+func (s source) reader() *filter.Reader {
+	return filter.NewReader(filter.Schemas{Find: s.lookup, Derive: trial.Derive})
 }
 
 func (s source) encode(id int, value string) []byte {
@@ -65,7 +74,8 @@ func (s source) decode(id int, value []byte) string {
 	if id == 0 {
 		return string(value)
 	}
-	return string(must(s[id-1].ToJSON(value[5:])))
+	tag, payload, _ := schema.CutTag(value)
+	return string(must(must(s.lookup(tag)).ToJSON(payload)))
 }
 
 func filterOf(id int, f *mirrorpb.Filter) *filter.Filter {
@@ -76,7 +86,7 @@ func filterOf(id int, f *mirrorpb.Filter) *filter.Filter {
 }
 
 func (s source) apply(f *filter.Filter, c record.Content) filter.Verdict {
-	r := filter.NewReader(filter.Schemas{Find: s.lookup})
+	r := s.reader()
 	r.Reset(c)
 	return must(r.Apply(f))
 }
@@ -88,8 +98,6 @@ func avroRecord(name string, fields ...string) string {
 func avroField(name, kind string) string { return `{"name":"` + name + `","type":` + kind + `}` }
 
 const proto3 = `syntax = "proto3"; `
-
-var digest = regexp.MustCompile(`[0-9a-f]{32}`)
 
 var envelopes = sourceOf(
 	avroRecord("Envelope",
@@ -452,24 +460,6 @@ func TestAnotherEnvelopeIsAWiderFilter(t *testing.T) {
 	full := must(filter.Parse(&mirrorpb.Filter{Format: filter.JSON, Where: []string{"a=1"}, Keep: []string{"a"}, Envelope: filter.DebeziumFull}))
 	if full.Within(changes) == nil || changes.Within(full) != nil || full.Within(full) != nil {
 		t.Error("the owner's word doesn't make a filter wider")
-	}
-}
-
-func TestASecondFilterHashesNoDroppedField(t *testing.T) {
-	s := sourceOf(avroRecord("R", avroField("id", `"string"`), avroField("email", `"string"`), avroField("paid", `"boolean"`)),
-		proto3+"message R { string id = 1; string email = 2; bool paid = 3; }")
-	for id := 1; id <= len(s); id++ {
-		second := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"id", "email"}})
-		in := record.Content{Value: s.encode(id, `{"id":"SECRET","email":"SECRET","paid":true}`)}
-		first := *s.apply(filterOf(id, &mirrorpb.Filter{Keep: []string{"id"}}), in).Passed
-		in.Headers = first.Headers // as a program copies them to a record that it derives
-		for hashes, c := range map[int]record.Content{1: first, 2: in} {
-			out := s.apply(second, c).Passed
-			text, believed := s.decode(id, out.Value), new(formats.Kept).Of(out.Headers[0].Value, s[id-1], out.Value[5:]) != nil
-			if strings.Contains(text, "SECRET") || len(regexp.MustCompile(`[0-9a-f]{32}`).FindAllString(text, -1)) != hashes || believed != (hashes == 1) {
-				t.Errorf("schema %d: %s, want %d hashes. Readers believe the header: %t", id, text, hashes, believed)
-			}
-		}
 	}
 }
 

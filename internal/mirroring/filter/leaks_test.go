@@ -47,7 +47,7 @@ func TestFiltersThatPassWhatTheyAreMeantToHide(t *testing.T) {
 // doubts says what status learns from some values with the last schema of a source, whether an agent gets them one by one or all at once.
 func (s source) doubts(t *testing.T, settings *mirrorpb.Filter, values ...string) string {
 	t.Helper()
-	f, r := filterOf(len(s), settings), filter.NewReader(filter.Schemas{Find: s.lookup})
+	f, r := filterOf(len(s), settings), s.reader()
 	var single, together *mirrorpb.Counts
 	for _, value := range values {
 		c := record.Content{Value: s.encode(len(s), value)}

@@ -16,7 +16,9 @@ type Schema interface {
 	// Vet says why readers might not all decode a payload alike. Find and Select take only what it has accepted. JSON needs none of them.
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
-	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher, layout *field.Layout) ([]byte, error)
+	DropsZeros(payload []byte, s *field.Selection) (bool, error)
+	IsPart(payload []byte) bool
 	Declared() map[string]bool
 	Defaults(name string) map[string]string
 	ToJSON(payload []byte) ([]byte, error)
@@ -26,6 +28,8 @@ type Schema interface {
 type Schemas struct {
 	// Find returns nil if no schema has the tag.
 	Find func(schema.Tag) (Schema, error)
+	// Derive returns what a filter's mirror has in place of a schema that Find has found. See package derived.
+	Derive func(*Filter, Schema, Derivation) (Derived, error)
 }
 
 // MaxHeaders bounds the headers of a record that passes. Callers may leave out all but one of the further ones.
@@ -50,6 +54,8 @@ type Reader struct {
 
 	declared map[schema.Tag]map[string]bool // the names of the fields in some of schemas
 	path     field.Path                     // the memory of below
+	keptText string                         // the last field.KeptHeader
+	kept     *field.Selection               // what it says
 
 	record          record.Content
 	json, withTag   value
@@ -61,11 +67,12 @@ type Reader struct {
 
 // running is what a Reader keeps for one filter.
 type running struct {
-	hasher        field.Hasher
-	numbers       field.Hasher // for those of JSON
-	earlier, kept []byte       // the last field.KeptHeader that a record had, and the one that it got
-	hasKept       bool
-	had, left     *field.Selection // those two headers, if the filter hashes a field that the first excludes
+	hasher  field.Hasher
+	numbers field.Hasher // for those of JSON
+	derived map[Derivation]Derived
+	asked   Derivation // for the last value
+	last    Derived
+	within  lastWithin
 }
 
 type foundSchema struct {
@@ -91,9 +98,11 @@ type value struct {
 	schema Schema // nil: it is JSON
 	tag    schema.Tag
 	// Of Avro and Protobuf. If the tag is in a header, the payload begins with some bytes from there.
-	prefix, payload []byte
-	inHeader        int
-	joined          []byte
+	tagBytes, payload []byte
+	inHeader          bool
+	joined            []byte
+	keptText          string           // a field.KeptHeader that counts
+	kept              *field.Selection // the fields that are data; nil: all
 
 	lastID string // many mirrors differ only in what they compare one field with
 	last   field.Value
@@ -106,7 +115,7 @@ func (r *Reader) value(format string) (*value, error) {
 		v = &r.withTag
 	}
 	if !v.parsed {
-		v.parsed, v.lastID, v.schema = true, "", nil
+		v.parsed, v.lastID, v.schema, v.keptText, v.kept = true, "", nil, "", nil
 		v.err = r.parse(v, format)
 	}
 	return v, v.err
@@ -135,18 +144,22 @@ func (r *Reader) parse(v *value, format string) error {
 	case err != nil:
 		return err
 	case header == nil:
-		v.prefix, v.payload, v.inHeader = data[:len(data)-len(rest)], rest, 0
+		v.tagBytes, v.payload, v.inHeader = data[:len(data)-len(rest)], rest, false
 	case (s.Type() == schema.Protobuf) != (len(rest) > 0):
 		return errBadHeader
 	default:
 		v.joined = append(append(v.joined[:0], rest...), data...)
-		v.prefix, v.payload, v.inHeader = nil, v.joined, len(rest)
+		v.tagBytes, v.payload, v.inHeader = header[:len(header)-len(rest)], v.joined, true
 	}
 	if s.Type() == schema.JSON {
 		return v.json.Parse(v.payload)
 	}
 	v.schema, v.tag = s, tag
-	return s.Vet(v.payload)
+	if err := s.Vet(v.payload); err != nil {
+		return err
+	}
+	r.readKept(v)
+	return nil
 }
 
 func (r *Reader) schema(tag schema.Tag) (Schema, error) {
@@ -220,6 +233,8 @@ func (v *value) find(c *condition) (_ field.Value, err error) {
 	case v.lastID == c.id:
 	case v.schema == nil:
 		v.last, err = v.json.Find(c.about.Path)
+	case v.kept != nil && !v.kept.Reaches(c.about.Path):
+		v.last = field.Value{}
 	default:
 		v.last, err = v.schema.Find(v.payload, c.about.Path)
 	}
@@ -227,15 +242,4 @@ func (v *value) find(c *condition) (_ field.Value, err error) {
 		v.lastID = ""
 	}
 	return v.last, err
-}
-
-// selected writes what passes into the memory of out. JSON loses its tag, because fields that its schema requires may be gone.
-func (v *value) selected(out []byte, s *field.Selection, x *running) (_ []byte, err error) {
-	if v.schema == nil {
-		return v.json.Select(out[:0], s, x.hasher, x.numbers)
-	}
-	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, x.hasher); err != nil {
-		return nil, err
-	}
-	return append(out[:0], out[v.inHeader:]...), nil
 }

@@ -671,6 +671,7 @@ type Position struct {
 	FormerEpochs  []*EpochEnd `protobuf:"bytes,20,rep,name=former_epochs,json=formerEpochs,proto3" json:"former_epochs,omitempty"`     // of the records that were copied again, ascending
 	SeeksStart    bool        `protobuf:"varint,21,opt,name=seeks_start,json=seeksStart,proto3" json:"seeks_start,omitempty"`          // an agent has yet to find the source's first record since the mirror's start. Until then nothing is copied
 	FirstRecord   *int64      `protobuf:"varint,22,opt,name=first_record,json=firstRecord,proto3,oneof" json:"first_record,omitempty"` // it has never had a record before this offset; absent: it has never had one
+	ZerosEnd      *int64      `protobuf:"varint,23,opt,name=zeros_end,json=zerosEnd,proto3,oneof" json:"zeros_end,omitempty"`          // no agent of version 0.6 has filtered the records from this offset on; absent: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -855,6 +856,13 @@ func (x *Position) GetSeeksStart() bool {
 func (x *Position) GetFirstRecord() int64 {
 	if x != nil && x.FirstRecord != nil {
 		return *x.FirstRecord
+	}
+	return 0
+}
+
+func (x *Position) GetZerosEnd() int64 {
+	if x != nil && x.ZerosEnd != nil {
+		return *x.ZerosEnd
 	}
 	return 0
 }
@@ -3497,7 +3505,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05lists\x18\a \x03(\v2\x17.isthmus.mirror.v1.ListR\x05lists\"2\n" +
 	"\x04List\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x01(\tR\x06values\"\xdf\x05\n" +
+	"\x06values\x18\x02 \x01(\tR\x06values\"\x8f\x06\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -3525,8 +3533,11 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\rformer_epochs\x18\x14 \x03(\v2\x1b.isthmus.mirror.v1.EpochEndR\fformerEpochs\x12\x1f\n" +
 	"\vseeks_start\x18\x15 \x01(\bR\n" +
 	"seeksStart\x12&\n" +
-	"\ffirst_record\x18\x16 \x01(\x03H\x00R\vfirstRecord\x88\x01\x01B\x0f\n" +
-	"\r_first_record\"2\n" +
+	"\ffirst_record\x18\x16 \x01(\x03H\x00R\vfirstRecord\x88\x01\x01\x12 \n" +
+	"\tzeros_end\x18\x17 \x01(\x03H\x01R\bzerosEnd\x88\x01\x01B\x0f\n" +
+	"\r_first_recordB\f\n" +
+	"\n" +
+	"_zeros_end\"2\n" +
 	"\bEpochEnd\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\"\xb0\x01\n" +

@@ -1,6 +1,7 @@
 package rows_test
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/mirroring/derived"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
@@ -51,11 +53,20 @@ func BenchmarkSift(b *testing.B) {
 		answer := &kmsg.FetchResponseTopicPartition{RecordBatches: recordtest.Batch(recordtest.Options{Codec: record.CodecZstd, Pairs: pairs})}
 		checker := record.NewChecker(8<<20, 1)
 		config := rows.Config{Filter: orPanic(filter.New(orPanic(filter.Parse(settings)), []byte("key"), false))}
+		cache := derived.NewCache(func(context.Context, schema.Tag, *formats.Schema, *formats.Schema) (int32, error) {
+			return schema.FirstID, nil
+		}, false)
+		schemas := filter.Schemas{
+			Find: func(schema.Tag) (filter.Schema, error) { return s, nil },
+			Derive: func(f *filter.Filter, s filter.Schema, d filter.Derivation) (filter.Derived, error) {
+				return cache.Get(b.Context(), f, s, d)
+			},
+		}
 		b.Run(x[0], func(b *testing.B) {
 			for b.Loop() {
 				builder := rows.NewBuilder(config)
 				sieve := builder.Sieve(1 << 30)
-				rows.Sift(answer, []*rows.Sieve{sieve}, checker, filter.Schemas{Find: func(schema.Tag) (filter.Schema, error) { return s, nil }}, func() {})
+				rows.Sift(answer, []*rows.Sieve{sieve}, checker, schemas, func() {})
 				if _, err := builder.AddSifted(sieve); err != nil || builder.Take()[0].Batches[0].NumRecords() != 1000 {
 					b.Fatal(err)
 				}

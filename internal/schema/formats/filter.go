@@ -12,7 +12,8 @@ import (
 type filterable interface {
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
-	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher, layout *field.Layout) ([]byte, error)
+	DropsZeros(payload []byte, s *field.Selection) (bool, error)
 	Declared() map[string]bool
 }
 
@@ -65,13 +66,23 @@ func (s *Schema) Declared() map[string]bool {
 	return nil
 }
 
-// Select appends a payload of the same schema, with only what passes of one that Vet has accepted.
-func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher) ([]byte, error) {
+// DropsZeros reports whether all that a selection drops of a vetted payload is absent, null or zero. It fails where Select would.
+func (s *Schema) DropsZeros(payload []byte, passes *field.Selection) (bool, error) {
+	f, ok := s.parsed.(filterable)
+	if !ok {
+		return false, errNotFilterable
+	}
+	zeros, err := f.DropsZeros(payload, passes)
+	return zeros && err == nil, misfit(err)
+}
+
+// Select appends a payload of a derived schema, with only what passes of one that Vet has accepted. Derive must have got the selection.
+func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, layout *field.Layout) ([]byte, error) {
 	f, ok := s.parsed.(filterable)
 	if !ok {
 		return nil, errNotFilterable
 	}
-	out, err := f.Select(out, payload, passes, hash)
+	out, err := f.Select(out, payload, passes, hash, layout)
 	if err != nil {
 		return nil, misfit(err)
 	} else if len(out) > field.MaxBytes {

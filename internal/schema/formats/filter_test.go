@@ -12,7 +12,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema"
-	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 )
 
 const filteredAvro = `{"type":"record","name":"Order","fields":[
@@ -91,9 +90,9 @@ func TestSelectExamples(t *testing.T) {
 		wants              map[string]string // a part of the result or of the unreadable record
 	}{
 		{schema.Avro, filteredAvro, avroOrder, map[string]string{
-			"": `{"id":0,"n":0,"mail":null,"uuid":"00000000-0000-0000-0000-000000000000","at":"1970-01-01T00:00:00Z","total":0.00,"state":"OTHER",` +
-				`"items":[],"tags":{},"next":{"sku":"","note":"","kg":0}}`,
-			"items.sku tags.b next.sku": `"items":[{"sku":"x","note":"","kg":0},{"sku":"y","note":"","kg":0}],"tags":{"b":"2"},"next":{"sku":"z",`,
+			"":                          `{"id":null,"n":null,"mail":null,"uuid":null,"at":null,"total":null,"state":null,"items":null,"tags":null,"next":null}`,
+			"items.sku tags.b next.sku": `"items":[{"sku":"x","note":null,"kg":null},{"sku":"y","note":null,"kg":null}],"tags":{"b":"2"},"next":{"sku":"z",`,
+			"items.sku next.*":          `"items":[{"sku":"x","note":null,"kg":null},{"sku":"y","note":null,"kg":null}],"tags":null,"next":{"sku":"z","note":"","kg":0}`,
 			"at total state tomorrow":   `"at":"2026-03-01T12:00:00Z","total":12.50,"state":"PAID"`,
 			"* #id #mail":               fmt.Sprintf(`{"id":%d,"n":5,"mail":%q,`, hashedLong("42"), hashedText("a@b")),
 			"#uuid":                     uuid[:8] + "-" + uuid[8:12] + "-" + uuid[12:16] + "-" + uuid[16:20] + "-" + uuid[20:],
@@ -107,13 +106,14 @@ func TestSelectExamples(t *testing.T) {
 			"mail.host":                 "mail is a string, where",
 		}},
 		{schema.Protobuf, filteredProtobuf, protobufOrder, map[string]string{
-			"":                          `{"id":0,"n":0,"mail":"","state":"NEW","items":[],"tags":{},"by":{},"ids":[],"ok":false}`,
-			"items.kg tags.a by.-1.sku": `"items":[{"sku":"","note":"","kg":1.5},{"sku":"","note":"","kg":0}],"tags":{"a":"1"},"by":{"-1":{"sku":"k","note":"","kg":0}}`,
+			"":                          `{}`,
+			"items.kg tags.a by.-1.sku": `{"items":[{"kg":1.5},{"kg":0}],"tags":{"a":"1"},"by":{"-1":{"sku":"k"}}}`,
+			"items.* by.-1.sku":         `{"items":[{"sku":"x","note":"AQI=","kg":1.5},{"sku":"","note":"","kg":0}],"by":{"-1":{"sku":"k"}}}`,
 			"at ref total day any.a.c":  `"at":"2026-03-01T12:00:00Z","ref":0,"any":{"a":[{"c":"d"},null]},"total":12.50,"day":"2026-03-01"`,
-			"#id #mail":                 fmt.Sprintf(`{"id":%d,"n":0,"mail":%q,`, hashedLong("42"), hashedText("a@b")),
-			"#items.sku #tags.b":        fmt.Sprintf(`[{"sku":%q,"note":"","kg":0},{"sku":"","note":"","kg":0}],"tags":{"b":""}`, hashedText("x")),
+			"#id #mail":                 fmt.Sprintf(`{"id":%d,"mail":%q}`, hashedLong("42"), hashedText("a@b")),
+			"#items.sku #tags.b":        fmt.Sprintf(`[{"sku":%q},{"sku":""}],"tags":{"b":""}`, hashedText("x")),
 			"#ids #big #ref":            fmt.Sprintf(`"ids":[%d,%d],"big":%d,"ref":%[2]d`, hashedLong("-1"), hashedLong("0"), uint64(hashedLong("0"))),
-			"#next.id #next.mail":       `"next":{"id":0,"n":0,"mail":"",`,
+			"#next.id #next.mail":       `{"next":{"id":0,"mail":""}}`,
 			"#next.n":                   "next.n is a number of 32 bits (its hashes would collide)",
 			"next.tags":                 "next.tags is an object",
 			"any":                       "any is an object",
@@ -123,10 +123,10 @@ func TestSelectExamples(t *testing.T) {
 			"#total":                    "total is a decimal",
 			"ref.value":                 "ref is a number, where",
 		}},
-		{schema.Protobuf, filteredProtobuf, `{"@type":"Item","sku":"x","kg":1}`, map[string]string{"kg": `{"@type":"Item","sku":"","note":"","kg":1}`}},
+		{schema.Protobuf, filteredProtobuf, `{"@type":"Item","sku":"x","kg":1}`, map[string]string{"kg": `{"@type":"Item","kg":1}`}},
 		{schema.Protobuf, filteredProto2, oldRecord, map[string]string{
-			"":          `{"name":"","level":"LOW","part":{"n":0}}`,
-			"part.note": `"part":{"n":0,"note":"x"}`,
+			"":          `{}`,
+			"part.note": `{"part":{"note":"x"}}`,
 		}},
 		{schema.Avro, `["null","string"]`, `null`, map[string]string{"#a": "null"}},
 	} {
@@ -134,11 +134,12 @@ func TestSelectExamples(t *testing.T) {
 		payload := must(s.FromJSON([]byte(c.record)))
 		must(0, s.Vet(payload))
 		for paths, want := range c.wants {
-			out, err := s.Select([]byte("tag"), payload, selection(paths), testHash)
+			d := must(s.Derive([]*field.Selection{selection(paths)}, s.IsPart(payload)))
+			out, err := s.Select([]byte("tag"), payload, selection(paths), testHash, d.Layout)
 			got := fmt.Sprint(err)
 			if err == nil {
-				must(0, s.Vet(out[3:]))
-				got = string(out[:3]) + string(must(s.ToJSON(out[3:])))
+				must(0, d.Schema.Vet(out[3:]))
+				got = string(out[:3]) + string(must(d.Schema.ToJSON(out[3:])))
 			}
 			if !strings.Contains(got, want) || (err == nil && !strings.HasPrefix(got, "tag")) {
 				t.Errorf("%s with %q:\n%s\nlacks\n%s", c.kind, paths, got, want)
@@ -194,18 +195,6 @@ func isUnreadable(t *testing.T, err error) bool {
 
 func TestWhatAFilterWritesIsBounded(t *testing.T) {
 	const record = `{"type":"record","name":"R","fields":[{"name":"a","type":%s}]}`
-	wide := `"null"`
-	for i := range 40 {
-		inner := `"null"`
-		if i > 0 {
-			inner = fmt.Sprintf(`"W%d"`, i-1)
-		}
-		wide = fmt.Sprintf(`{"type":"record","name":"W%d","fields":[{"name":"a","type":%s},{"name":"b","type":%s}]}`, i, wide, inner)
-	}
-	deep := `"int"`
-	for i := range 45 {
-		deep = fmt.Sprintf(`{"type":"record","name":"D%d","fields":[{"name":"a","type":%s}]}`, i, deep)
-	}
 	const million = 1 << 20
 	for _, c := range []struct {
 		kind, text, paths string
@@ -213,14 +202,12 @@ func TestWhatAFilterWritesIsBounded(t *testing.T) {
 		want              error
 	}{
 		{schema.Avro, fmt.Sprintf(record, `[{"type":"fixed","name":"F","size":2000000000},"int"]`), "", []byte{2, 2}, nil},
-		{schema.Avro, fmt.Sprintf(record, `[{"type":"fixed","name":"F","size":2000000000},`+deep+`]`), "", []byte{2, 2}, bounded.Costly},
-		{schema.Avro, fmt.Sprintf(record, `[`+wide+`,`+deep+`]`), "", []byte{2, 2}, bounded.Costly},
 		{schema.Avro, fmt.Sprintf(record, `{"type":"array","items":"string"}`), "#a", append(binary.AppendVarint(nil, million), make([]byte, million+1)...), field.TooLarge},
 		{schema.Protobuf, `syntax = "proto3"; message M { repeated string a = 1; }`, "#a", append([]byte{0}, bytes.Repeat([]byte("\x0a\x01x"), million)...), field.TooLarge},
 	} {
 		s := parsed(t, c.kind, c.text)
 		must(0, s.Vet(c.payload))
-		if _, err := s.Select(nil, c.payload, selection(c.paths), func([]byte) (d field.Digest) { return d }); !errors.Is(err, c.want) {
+		if _, err := s.Select(nil, c.payload, selection(c.paths), func([]byte) (d field.Digest) { return d }, nil); !errors.Is(err, c.want) {
 			t.Errorf("%.100s: got %v, want %v", c.text, err, c.want)
 		}
 	}

@@ -5,8 +5,10 @@ package formats
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -24,6 +26,9 @@ import (
 // Schema is a parsed schema with all that it refers to. It is safe for concurrent use.
 type Schema struct {
 	kind, record string
+	bundle       *schemapb.Bundle
+	hashed       sync.Once
+	digest       [sha256.Size]byte
 	parsed       interface {
 		Shape() *shape.Type
 		Check(payload []byte) error
@@ -40,7 +45,7 @@ type Part struct {
 	Record string // see Schema.Record
 }
 
-// Parse parses a schema, whose references are resolved by id among the imports. Errors are a *schema.Error.
+// Parse parses a schema, whose references are resolved by id among the imports. It keeps the bundle. Errors are a *schema.Error.
 func Parse(b *schemapb.Bundle) (_ *Schema, err error) {
 	defer refuse(&err)
 	files, err := source.Resolve(b)
@@ -48,7 +53,11 @@ func Parse(b *schemapb.Bundle) (_ *Schema, err error) {
 		return nil, err
 	}
 	s, _, err := parse(files, false)
-	return s, err
+	if err != nil {
+		return nil, err
+	}
+	s.bundle = b
+	return s, nil
 }
 
 // Canonical is Parse, and also returns each schema that the root reaches, after those that it refers to. The root is last.
@@ -79,6 +88,7 @@ func Canonical(b *schemapb.Bundle, normalize bool) (parts []Part, root *Schema, 
 			return nil, nil, err
 		}
 	}
+	root.bundle = b
 	return parts, root, nil
 }
 

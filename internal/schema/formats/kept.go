@@ -1,8 +1,6 @@
 package formats
 
 import (
-	"bytes"
-
 	"github.com/isthmusdata/isthmus/internal/field"
 )
 
@@ -19,7 +17,7 @@ type Kept struct {
 }
 
 // Of returns which fields of a payload are data, by its record's header. It returns nil if all are. Programs copy headers to the records
-// that they derive, so a header counts only if the fields that it excludes have what a filter writes there.
+// that they derive, so a header counts only if the fields that it excludes have what a filter has written there.
 func (k *Kept) Of(header []byte, s *Schema, payload []byte) *field.Selection {
 	passes, cached := k.parsed[string(header)]
 	if !cached && k.bytes < maxKeptBytes {
@@ -32,7 +30,7 @@ func (k *Kept) Of(header []byte, s *Schema, payload []byte) *field.Selection {
 	if passes == nil || s.Vet(payload) != nil {
 		return nil
 	}
-	if again, misfit := s.Select(nil, payload, passes, nil); misfit != nil || !bytes.Equal(again, payload) {
+	if zeros, misfit := s.DropsZeros(payload, passes); misfit != nil || !zeros {
 		return nil
 	}
 	return passes

@@ -1,54 +1,42 @@
 package formats
 
 import (
-	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
-func keptPaths(paths []string, at field.Path, s *field.Selection) []string {
-	if s.Action != field.Open {
-		return append(paths, at.String())
-	} else if s.Rest {
-		return append(paths, append(at, "*").String())
-	}
-	for name, inner := range s.Fields {
-		paths = keptPaths(paths, append(at, name), inner)
-	}
-	return paths
-}
-
-func TestTheHeaderOfAFilterIsBelieved(t *testing.T) {
-	for _, j := range []filterJudge{avroJudge(t), protobufJudge(t)} {
-		believed := 0
-		for seed := range uint64(300) {
-			d, _ := twins(seed)
-			s := j.selection(d)
-			out, header := j.check(t, must(j.FromJSON([]byte(j.example))), s), must(json.Marshal(keptPaths([]string{}, nil, s)))
-			if new(Kept).Of(header, j.Schema, out) != nil {
-				believed++
-			} else if !hasEmptyObject(s) {
-				t.Errorf("seed %d: %s for %q", seed, header, out)
+// The zeros are what version 0.6 has written for these headers.
+func TestTheHeaderOfAnOlderFilterIsBelieved(t *testing.T) {
+	const avroZeros = `{"id":42,"n":0,"mail":null,"uuid":"00000000-0000-0000-0000-000000000000","at":"1970-01-01T00:00:00Z","total":0.00,"state":"OTHER",` +
+		`"items":[{"sku":"x","note":"","kg":0}],"tags":{"b":"2"},"next":{"sku":"","note":"","kg":0}}`
+	for _, c := range []struct {
+		kind, text, header, zeros string
+		data                      []string // pairs of a zero and something else
+	}{
+		{schema.Avro, filteredAvro, `["id","items.sku","tags.b"]`, avroZeros, []string{
+			`"n":0`, `"n":1`, "null", `""`, `"00000000-`, `"10000000-`, "0.00", "0.01", "OTHER", "NEW", `"kg":0}]`, `"kg":1}]`, `"b"`, `"a"`, `"sku":""`, `"sku":"y"`,
+		}},
+		{schema.Protobuf, filteredProtobuf, `["id","items.sku","tags.b"]`, `{"id":42,"items":[{"sku":"x"}],"tags":{"b":"2"}}`, []string{
+			`"id"`, `"big"`, `"sku":"x"`, `"kg":1`, `"b"`, `"a"`,
+		}},
+		{schema.Protobuf, filteredProto2, `["id"]`, `{"name":"","level":"LOW","id":9,"part":{"n":0}}`, []string{
+			`""`, `"n"`, "LOW", "HIGH", `"n":0`, `"n":1`, `"n":0`, `"n":0,"note":""`,
+		}},
+	} {
+		s := parsed(t, c.kind, c.text)
+		if new(Kept).Of([]byte(c.header), s, must(s.FromJSON([]byte(c.zeros)))) == nil {
+			t.Errorf("%s is not believed for %s", c.header, c.zeros)
+		}
+		for pair := range slices.Chunk(c.data, 2) {
+			if value := strings.Replace(c.zeros, pair[0], pair[1], 1); new(Kept).Of([]byte(c.header), s, must(s.FromJSON([]byte(value)))) != nil {
+				t.Errorf("%s is believed for %s", c.header, value)
 			}
 		}
-		if believed < 20 {
-			t.Errorf("%d headers were believed", believed)
-		}
 	}
-}
-
-// hasEmptyObject reports whether a selection opens a field and names nothing in it, which no list of paths does.
-func hasEmptyObject(s *field.Selection) bool {
-	for _, inner := range s.Fields {
-		if (inner.Action == field.Open && !inner.Rest && len(inner.Fields) == 0) || hasEmptyObject(inner) {
-			return true
-		}
-	}
-	return false
 }
 
 func TestHeadersOfProducersHideNothingAndCostLittle(t *testing.T) {

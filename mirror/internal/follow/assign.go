@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/derived"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -24,6 +25,7 @@ type mirror struct {
 	freshness    time.Duration
 	stored       topic.Config   // the configs of the mirror's topic. The source's configs at Kafka may have changed since
 	filter       *filter.Filter // nil if the mirror copies all records unchanged
+	derived      *derived.Cache // see derivedOf
 	forbidden    error          // why this agent must not copy the mirror, or nil
 	owner        string         // the share whose budget its filter uses: the source's share, or for a source at Kafka its own
 	apart        time.Time      // until then its filter shares no job with other owners
@@ -154,6 +156,7 @@ func sameRows(a, b *mirrorpb.Assignment) bool {
 }
 
 func (f *Follower) forget(m *mirror) {
+	m.derived = nil // a restore may have lost those schemas
 	for _, c := range m.cursors {
 		f.remove(c)
 	}

@@ -11,9 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/derived"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
 )
 
 const (
@@ -48,6 +50,17 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	return made, err
 }
 
+// derivedOf returns the schemas that a mirror's filter has derived.
+func (f *Follower) derivedOf(m *mirror) *derived.Cache {
+	if m.derived == nil {
+		settings := m.GetMirror()
+		m.derived = derived.NewCache(func(ctx context.Context, tag schema.Tag, from, to *formats.Schema) (int32, error) {
+			return f.deps.RegisterSchema(ctx, settings, tag, from, to)
+		}, m.source.GetKafka() != "")
+	}
+	return m.derived
+}
+
 // awaitedSchema says that the source had all records before the offset end when a filter began to wait for a schema. The filter believes
 // "no such schema" only from a lookup that is newer than that time. The time is kept between fetches, or a slow lookup would always be too
 // old. It counts for all those records, so the waits for many wrong ids don't add up.
@@ -62,11 +75,13 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 	var sieves []*rows.Sieve
 	var awaited awaitedSchema
 	var earlier []awaitedSchema
+	caches := map[*filter.Filter]*derived.Cache{}
 	f.mu.Lock()
 	for i, one := range readers {
 		if one.valid() {
 			readers[i].sieve = one.pass.builder.Sieve(f.room(one.outbox, j.plan.lane))
 			sieves, earlier = append(sieves, readers[i].sieve), append(earlier, one.pass.awaited)
+			caches[one.cursor.mirror.filter] = f.derivedOf(one.cursor.mirror)
 		}
 	}
 	f.mu.Unlock()
@@ -102,6 +117,13 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 			})
 			arrived = arrived || (s != nil && slices.ContainsFunc(earlier, func(x awaitedSchema) bool { return x.tag == tag }))
 			return s, err
+		},
+		Derive: func(of *filter.Filter, s filter.Schema, d filter.Derivation) (got filter.Derived, _ error) {
+			err := wait(d.Tag, func(ctx context.Context, _ time.Time) (err error) {
+				got, err = caches[of].Get(ctx, of, s, d)
+				return err
+			})
+			return got, err
 		},
 	}
 	rows.Sift(got, sieves, j.checker, schemas, func() {

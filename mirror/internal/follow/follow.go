@@ -26,6 +26,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
@@ -53,9 +54,10 @@ type Deps struct {
 	OffsetSince     func(context.Context, topic.Partition, int64) (int64, error)
 	ForgetLocations func()
 
-	SchemaDoubts map[string]func() error
-	Schema       func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
-	Filters      *source.Filters
+	SchemaDoubts   map[string]func() error
+	Schema         func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
+	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (int32, error)
+	Filters        *source.Filters
 }
 
 // Kafka is what a Follower needs from a Kafka cluster. remote.Cluster implements it.

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
 	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring/derived"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
@@ -23,10 +26,11 @@ import (
 // Many binary records begin like those with a schema, such as all keys that are longs. So a decoder asks which ids a topic has, and
 // limits the requests that find nothing.
 const (
-	freeMisses  = 5
-	missPause   = 5 * time.Second // between further ones
-	faultPause  = time.Minute     // after brokers didn't answer, and before a tag that failed is tried again
-	copyingTime = 5 * time.Second // for a schema to arrive from an outside registry
+	freeMisses   = 5
+	missPause    = 5 * time.Second // between further ones
+	faultPause   = time.Minute     // after brokers didn't answer, and before a tag that failed is tried again
+	copyingTime  = 5 * time.Second // for a schema to arrive from an outside registry
+	copyingPause = 200 * time.Millisecond
 )
 
 // registry is what a decoder needs of brokers.Registry.
@@ -49,6 +53,7 @@ type decoder struct {
 	doubted   bool
 	undecoded int64 // values that seem to have a schema
 	kept      formats.Kept
+	derived   derived.Trial // the schemas of what a filter would pass
 }
 
 // side is the keys or the values of a topic.
@@ -100,7 +105,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record, key bool) (decoded 
 	return text
 }
 
-// appendKept appends a value without the fields that a filter has dropped, whose zeros would look like data. A nil selection has all fields.
+// appendKept appends a value without the fields that a filter of version 0.6 has dropped, whose zeros would look like data. A nil selection has all fields.
 func appendKept(b []byte, v gjson.Result, kept *field.Selection) []byte {
 	if kept == nil || kept.Rest || kept.Action != field.Open || v.Type != gjson.JSON {
 		return append(b, v.Raw...)
@@ -149,7 +154,7 @@ func (d *decoder) schema(ctx context.Context, of side, tag schema.Tag) *formats.
 		k = &known{schemas: map[schema.Tag]*formats.Schema{}, failed: map[schema.Tag]time.Time{}}
 		d.sides[of] = k
 	}
-	if s := k.schemas[tag]; s != nil {
+	if s := cmp.Or(k.schemas[tag], d.derived.Schemas[tag]); s != nil {
 		return s
 	}
 	now := d.now()
@@ -205,14 +210,31 @@ func (d *decoder) read(ctx context.Context, of side, k *known, tag schema.Tag) (
 		return d.registry.ByTag(ctx, k.Registry, tag)
 	case k.Registry == "":
 		return nil, schema.Errorf(schema.NoSchema, "the topic has no outside registry (isthmus topic alter --registry)")
-	case outside && !slices.Contains(k.Wanted, tag.ID):
+	case tag.ID != 0 && !slices.Contains(k.Wanted, tag.ID):
 		return nil, schema.Errorf(schema.NoSchema, "it was not copied from the registry %s (isthmus schema import)", k.Registry)
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyingTime)
 	defer cancel()
-	s, err := d.registry.ByTag(ctx, k.Registry, tag)
+	s, err := d.await(ctx, of, k, tag)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = schema.Errorf(schema.NotYet, "it has not been copied from the registry %s yet (isthmus schema show %s)", k.Registry, of.topic)
 	}
 	return s, err
+}
+
+// await reads a schema that a topic wants. An id of another isthmus cluster may mean another schema here, so the topic must have it first.
+func (d *decoder) await(ctx context.Context, of side, k *known, tag schema.Tag) (*formats.Schema, error) {
+	for tag.ID >= schema.FirstID && !slices.Contains(k.IDs, tag.ID) {
+		if !slices.Contains(k.Wanted, tag.ID) {
+			return nil, schema.Errorf(schema.NoSchema, "it can't be copied from the registry %s (isthmus status)", k.Registry)
+		} else if !sched.Pause(ctx, copyingPause) {
+			return nil, ctx.Err()
+		}
+		ids, err := d.registry.IDs(ctx, schema.SubjectOf(of.topic, of.key))
+		if err != nil {
+			return nil, err
+		}
+		k.TopicIDs = ids
+	}
+	return d.registry.ByTag(ctx, k.Registry, tag)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -52,7 +53,7 @@ func TestRecordsThatOnlyLookTaggedCostFewRequests(t *testing.T) {
 		requests int
 	}{
 		"low ids":          {oneSchema{TopicIDs: listed}, 1, false, 1},
-		"high ids":         {oneSchema{TopicIDs: listed}, schema.FirstID, false, 1 + freeMisses},
+		"high ids":         {oneSchema{TopicIDs: listed}, schema.FirstID, false, 1},
 		"following":        {oneSchema{TopicIDs: listed}, 1, true, freeMisses},
 		"registry is away": {oneSchema{TopicIDs: brokers.TopicIDs{Registry: "corp", IDs: listed.IDs, Wanted: []int32{1, 2, 3}}}, 1, false, 2},
 		"Kafka":            {oneSchema{fault: brokers.ErrNoRegistry}, schema.FirstID, true, 1},
@@ -76,6 +77,39 @@ func TestRecordsThatOnlyLookTaggedCostFewRequests(t *testing.T) {
 		if got := d.decode(t.Context(), tagged(genuine), false); string(got) != `"x"` {
 			t.Errorf("%s: a later record with a schema gives %q", name, got)
 		}
+	}
+}
+
+// colliding has a schema under each id. Its topic wants the id of another cluster, and gets it or not.
+type colliding struct {
+	fixedSchema
+	lists []brokers.TopicIDs
+}
+
+func (r *colliding) IDs(context.Context, string) (ids brokers.TopicIDs, _ error) {
+	ids, r.lists = r.lists[0], r.lists[1:]
+	return ids, nil
+}
+
+func TestAnIDOfAnotherClusterMeansNoSchemaOfThisOne(t *testing.T) {
+	id := []int32{schema.FirstID}
+	wanted, refused, copied := brokers.TopicIDs{Registry: "eu", Wanted: id}, brokers.TopicIDs{Registry: "eu"}, brokers.TopicIDs{Registry: "eu", IDs: id}
+	for _, c := range []struct {
+		lists []brokers.TopicIDs
+		want  string
+	}{
+		{[]brokers.TopicIDs{refused}, ""},
+		{[]brokers.TopicIDs{wanted, wanted, refused}, ""},
+		{[]brokers.TopicIDs{wanted, copied}, `"x"`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var note string
+			r := &colliding{fixedSchema{&schemapb.Schema{Text: `"string"`}}, c.lists}
+			d := decoder{registry: r, note: func(text string) { note = text }, now: time.Now, sides: map[side]*known{}}
+			if got := d.decode(t.Context(), tagged(id[0]), false); string(got) != c.want || (note == "") == (got == nil) {
+				t.Errorf("%v: %q, with the note %q", c.lists, got, note)
+			}
+		})
 	}
 }
 

@@ -224,7 +224,7 @@ func (t Trial) schemas(ctx context.Context, d *decoder) filter.Schemas {
 			return nil, fmt.Errorf("read the schema of a record: %w", err)
 		}
 	}
-	return filter.Schemas{Find: find}
+	return filter.Schemas{Find: find, Derive: d.derived.Derive}
 }
 
 func contentOf(r *kgo.Record) record.Content {

@@ -16,8 +16,34 @@ import (
 
 // Parse returns the type of the last file, and the form of each.
 func Parse(files []*source.File) (root *Schema, forms []source.Form, err error) {
+	parsed, err := parseFiles(files)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, f := range parsed {
+		root = f.root
+		normal := string(printer{normal: true, moved: f.moved}.schema(nil, root, f.json, ""))
+		form := source.Form{Text: string(printer{moved: f.moved}.schema(nil, root, f.json, "")), Normalized: normal, Normal: normal}
+		if root.named() {
+			form.Record = root.name
+		}
+		forms = append(forms, form)
+	}
+	root.number()
+	return root, forms, nil
+}
+
+// parsedFile is a file's type, with what a printer needs of its text.
+type parsedFile struct {
+	root  *Schema
+	json  jsontree.Value
+	moved map[*jsontree.Node]jsontree.Value
+}
+
+func parseFiles(files []*source.File) (parsed []parsedFile, _ error) {
 	defined := map[*source.File]map[string]*Schema{}
 	for _, f := range files {
+		var root *Schema
 		p := newParser()
 		for _, imported := range f.Reach() {
 			p.imported = append(p.imported, defined[imported])
@@ -31,18 +57,11 @@ func Parse(files []*source.File) (root *Schema, forms []source.Form, err error) 
 			root, err = p.parse(v, "")
 		}
 		if err != nil {
-			return nil, nil, f.Blame(err)
+			return nil, f.Blame(err)
 		}
-		defined[f] = p.own
-		normal := string(printer{true, p.moved}.schema(nil, root, v, ""))
-		form := source.Form{Text: string(printer{false, p.moved}.schema(nil, root, v, "")), Normalized: normal, Normal: normal}
-		if root.named() {
-			form.Record = root.name
-		}
-		forms = append(forms, form)
+		defined[f], parsed = p.own, append(parsed, parsedFile{root, v, p.moved})
 	}
-	chooseBlanks(root)
-	return root, forms, nil
+	return parsed, nil
 }
 
 // Imports returns the full names that a text uses and hasn't defined before.
@@ -289,7 +308,7 @@ func (s *Schema) enum(v jsontree.Value) error {
 	}
 	s.shape.Name, s.shape.Symbols = "enum "+s.name, s.symbols
 	fallback := v.Get("default")
-	if s.blank, s.lenient = s.places[fallback.Str()]; !s.lenient && fallback.Kind() == jsontree.String {
+	if s.fallback, s.lenient = s.places[fallback.Str()]; !s.lenient && fallback.Kind() == jsontree.String {
 		return fmt.Errorf("the default %s is no symbol of %s", fallback, s.name)
 	}
 	return nil
@@ -307,6 +326,9 @@ func (p *parser) union(v jsontree.Value, space string) (*Schema, error) {
 		}
 		if err != nil {
 			return nil, err
+		}
+		if branch.kind == kindNull {
+			s.null = len(s.branches)
 		}
 		s.branches = append(s.branches, branch)
 		s.shape.Parts = append(s.shape.Parts, shape.Part{Role: branch.name, Type: branch.Shape()})

@@ -11,8 +11,9 @@ import (
 
 // printer writes a type from its JSON, with Avro's own attributes in a fixed order. Ids hash the result, so it must never change.
 type printer struct {
-	normal bool // also sort other attributes, and spell numbers in one way
-	moved  map[*jsontree.Node]jsontree.Value
+	normal  bool // also sort other attributes, and spell numbers in one way
+	moved   map[*jsontree.Node]jsontree.Value
+	derived *derivation // nil: the type is printed as it is
 }
 
 func (p printer) schema(b []byte, s *Schema, v jsontree.Value, space string) []byte {
@@ -38,6 +39,9 @@ func (p printer) schema(b []byte, s *Schema, v jsontree.Value, space string) []b
 	}
 	b = member(append(b, '{'), "type", v.Get("type").Text())
 	done := []string{"type"}
+	if p.derived != nil {
+		done = append(done, "connect.default") // it repeats the default of a field, which may be gone
+	}
 	if s.named() {
 		own, short := splitName(s.name)
 		if b = member(b, "name", short); own != space {
@@ -62,10 +66,14 @@ func (p printer) body(b []byte, s *Schema, v jsontree.Value, space string) []byt
 	}
 	b = append(b, '[')
 	for i, v := range v.All() {
-		f := s.fields[i]
+		f := &s.fields[i]
 		b = member(append(jsontree.Comma(b), '{'), "name", f.name)
-		b = p.schema(jsontree.AppendKey(b, "type"), f.schema, v.Get("type"), space)
-		b = p.attribute(p.attribute(b, v.Get("doc")), f.fallback)
+		b = jsontree.AppendKey(b, "type")
+		start, fallback := len(b), f.fallback
+		if b = p.schema(b, f.schema, v.Get("type"), space); p.derived != nil {
+			b, fallback = p.derived.field(b, start, f)
+		}
+		b = p.attribute(p.attribute(b, v.Get("doc")), fallback)
 		if order := strings.ToLower(v.Get("order").Str()); order != "" && order != "ascending" {
 			b = member(b, "order", order)
 		}

@@ -42,7 +42,9 @@ type Schema struct {
 	item     *Schema        // of an array or map
 	size     int
 	lenient  bool // an enum with a default
-	blank    int  // the symbol or branch that a dropped value gets
+	fallback int  // the place of that default
+	null     int  // the place of null in a union that has it
+	index    int  // in a field.Layout
 
 	logical          string // the logical type, valid or not, or else Kafka Connect's name for it
 	precision, scale int    // of a valid decimal
@@ -55,6 +57,7 @@ type field struct {
 	aliases  []string
 	schema   *Schema
 	fallback jsontree.Value // the default, which may have the wrong type
+	index    int            // in a field.Layout
 }
 
 // Shape returns the type as readers see it.

@@ -10,33 +10,40 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher) ([]byte, error) {
-	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, stepsFor(payload)}
+func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher, layout *fields.Layout) ([]byte, error) {
+	w := selector{from: decoder{in: payload, steps: stepsFor(payload)}, out: out, hash: hash, layout: layout}
 	err := w.value(s, passes)
 	return w.out, err
 }
 
+// DropsZeros reports whether all that a selection drops of a vetted payload is null or zero.
+func (s *Schema) DropsZeros(payload []byte, passes *fields.Selection) (bool, error) {
+	w := selector{from: decoder{in: payload, steps: stepsFor(payload)}, hash: func([]byte) (none fields.Digest) { return none }, zeros: true}
+	err := w.value(s, passes)
+	return w.zeros, err
+}
+
 // Declared returns the names of the fields of all records in the schema.
 func (s *Schema) Declared() map[string]bool {
-	names, seen := map[string]bool{}, map[*Schema]bool{nil: true}
+	names := map[string]bool{}
+	seen := map[*Schema]bool{}
 	for left := []*Schema{s}; len(left) > 0; left = left[1:] {
-		next := left[0]
-		if seen[next] {
-			continue
-		}
-		seen[next], left = true, append(append(left, next.item), next.branches...)
-		for _, f := range next.fields {
-			names[f.name], left = true, append(left, f.schema)
+		if next := left[0]; !seen[next] {
+			seen[next], left = true, append(left, next.parts()...)
+			for _, f := range next.fields {
+				names[f.name] = true
+			}
 		}
 	}
 	return names
 }
 
 type selector struct {
-	from  decoder
-	out   []byte
-	hash  fields.Hasher
-	steps int // left, for blanks. A blank may have another branch than the value that it replaces, and so be far larger
+	from   decoder
+	out    []byte
+	hash   fields.Hasher
+	layout *fields.Layout
+	zeros  bool // all that was dropped so far is zero. If it begins as false, nothing is checked
 }
 
 func (w *selector) long(n int64) { w.out = binary.AppendVarint(w.out, n) }
@@ -45,20 +52,10 @@ func (w *selector) value(s *Schema, passes *fields.Selection) error {
 	switch {
 	case len(w.out) > fields.MaxBytes:
 		return fields.TooLarge
-	case passes == nil:
-		if err := w.from.skip(s); err != nil {
-			return err
-		}
-		return w.blank(s, 0)
-	case s.kind == kindNull, passes.Whole():
+	case s.kind == kindNull, passes.Whole() && !w.layout.Rewrites(s.index):
 		return w.keep(s)
 	case s.kind == kindUnion:
-		branch, n, err := w.from.branch(s)
-		if err != nil {
-			return err
-		}
-		w.long(n)
-		return w.value(branch, passes)
+		return w.union(s, passes, 0)
 	case s.kind == kindArray && !passes.Numbered, s.kind == kindMap && passes.Action == fields.Open:
 		return w.items(s, passes)
 	case s.kind == kindRecord && passes.Action == fields.Open:
@@ -75,13 +72,43 @@ func (w *selector) value(s *Schema, passes *fields.Selection) error {
 	return passes.Unexpected(s.called(passes.Action))
 }
 
+// union writes a value of a union that has got some more branches before its own.
+func (w *selector) union(s *Schema, passes *fields.Selection, more int64) error {
+	branch, n, err := w.from.branch(s)
+	if err != nil {
+		return err
+	}
+	w.long(n + more)
+	return w.value(branch, passes)
+}
+
 func (w *selector) record(s *Schema, passes *fields.Selection) error {
 	for i := range s.fields {
-		if err := w.value(s.fields[i].schema, passes.Of(s.fields[i].name)); err != nil {
+		if err := w.field(&s.fields[i], passes.Of(s.fields[i].name)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// field writes a field of a record. If the layout makes it optional, its type is a union that begins with null.
+func (w *selector) field(f *field, passes *fields.Selection) error {
+	switch s, optional := f.schema, w.layout.MakesOptional(f.index); {
+	case passes == nil:
+		if s.kind != kindNull {
+			w.long(int64(s.null))
+		}
+		if w.zeros {
+			ahead := w.from
+			w.zeros = ahead.isZero(s)
+		}
+		return w.from.skip(s)
+	case optional && s.kind == kindUnion:
+		return w.union(s, passes, 1)
+	case optional:
+		w.long(1)
+	}
+	return w.value(f.schema, passes)
 }
 
 func (w *selector) keep(s *Schema) error {
@@ -122,6 +149,7 @@ func (w *selector) entry(s *Schema, ofMap *fields.Selection) error {
 	}
 	passes := ofMap.Of(string(key))
 	if passes == nil {
+		w.zeros = false
 		return w.from.skip(s)
 	}
 	w.long(1)

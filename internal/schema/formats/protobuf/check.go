@@ -84,6 +84,7 @@ func (s *Schema) Check(payload []byte) error {
 // plan has what checking and filters need of a message.
 type plan struct {
 	of       protoreflect.MessageDescriptor
+	index    int // in a field.Layout
 	notation notation
 	numbers  []protowire.Number // rising
 	slots    []slot
@@ -92,10 +93,12 @@ type plan struct {
 	nested    []protoreflect.MessageDescriptor // without the entries of maps
 	rank      int                              // the position among its parent's nested
 	ambiguous bool                             // see markAmbiguous
+	part      bool                             // another message has it as a field, and it is not the first of the file
 }
 
 type slot struct {
 	of         protoreflect.FieldDescriptor
+	index      int // in a field.Layout
 	place      int // equal for the fields of a oneof, and for no others
 	name       string
 	wire       protowire.Type
@@ -111,7 +114,7 @@ func (ps plans) of(m protoreflect.MessageDescriptor) *plan {
 	if m == nil || ps[m] != nil {
 		return ps[m]
 	}
-	p := &plan{of: m, notation: notationOf(m)}
+	p := &plan{of: m, index: len(ps), notation: notationOf(m)}
 	ps[m] = p
 	for f := range each(m.Fields()) {
 		p.numbers = append(p.numbers, f.Number())

@@ -24,6 +24,8 @@ type printer struct {
 	// These two make all readers count the messages beside a map as the schema's writer does.
 	spells   bool // the entries of maps are messages, as in the descriptor that was sent
 	mapsLast bool // maps follow the messages. Java sends a text with entries, and skips the entries if it normalizes
+	// omitted are fields that a derived schema lacks. They stay in the descriptor, because comments name fields by position.
+	omitted map[*pb.FieldDescriptorProto]bool
 
 	out         []byte
 	optionBytes int
@@ -175,7 +177,7 @@ func (p *printer) scope(name, path string, messages []*pb.DescriptorProto, field
 	spell := p.spells && p.hasRecord(name, messages[min(1, len(messages)):])
 	for _, f := range fields {
 		i, ok := places[strings.TrimPrefix(f.GetTypeName(), name+".")]
-		if ok && !s.taken[i] && (p.isGroup(f) || (isEntry(messages[i]) && !spell)) {
+		if ok && !s.taken[i] && ((p.isGroup(f) && !p.omitted[f]) || (isEntry(messages[i]) && !spell)) {
 			s.inline[f], s.taken[i] = i, true
 		}
 	}
@@ -249,7 +251,8 @@ func (p *printer) message(head string, parent *scope, index int) {
 func inOneof(f *pb.FieldDescriptorProto) bool { return f.OneofIndex != nil && !f.GetProto3Optional() }
 
 func (p *printer) fields(m *pb.DescriptorProto, s *scope, path string) {
-	indexes, members := order(m.Field, p.normal), map[int][]int{}
+	indexes := slices.DeleteFunc(order(m.Field, p.normal), func(i int) bool { return p.omitted[m.Field[i]] })
+	members := map[int][]int{}
 	for _, i := range indexes {
 		if oneof := int(m.Field[i].GetOneofIndex()); inOneof(m.Field[i]) {
 			members[oneof] = append(members[oneof], i)

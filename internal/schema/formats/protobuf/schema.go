@@ -28,6 +28,7 @@ type Schema struct {
 	types *dynamicpb.Types
 	plans plans
 	first *plan // of the first message, which most records have
+	slots int   // of all plans
 
 	spelled bool // the text has the entries of maps as messages
 }
@@ -87,6 +88,7 @@ func parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 		root.first = cmp.Or(root.first, root.plans.of(m))
 	}
 	root.plans.markAmbiguous(root.file, false)
+	root.number()
 	return root, forms, nil
 }
 

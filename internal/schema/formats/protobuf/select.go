@@ -13,14 +13,17 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher) ([]byte, error) {
-	m, body, err := s.Message(payload)
-	if err != nil {
-		return nil, err
-	}
-	w := selector{append(out, payload[:len(payload)-len(body)]...), hash, 4096 + 64*len(payload)}
-	err = w.fields(s.planOf(m), body, passes)
+func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, layout *field.Layout) ([]byte, error) {
+	w := selector{out: out, hash: hash, layout: layout}
+	err := w.payload(s, payload, passes)
 	return w.out, err
+}
+
+// DropsZeros reports whether all that a selection drops of a vetted payload is absent, or required and zero.
+func (s *Schema) DropsZeros(payload []byte, passes *field.Selection) (bool, error) {
+	w := selector{hash: func([]byte) (none field.Digest) { return none }, zeros: true}
+	err := w.payload(s, payload, passes)
+	return w.zeros, err
 }
 
 // Declared returns the names of the fields of all messages that a record can have.
@@ -35,9 +38,24 @@ func (s *Schema) Declared() map[string]bool {
 }
 
 type selector struct {
-	out   []byte
-	hash  field.Hasher
-	steps int // left, for named fields. Each message costs them all, however short it is
+	out    []byte
+	hash   field.Hasher
+	layout *field.Layout
+	zeros  bool // all that was dropped so far is zero. If it begins as false, nothing is checked
+	steps  int  // left, for named fields. Each message costs them all, however short it is
+}
+
+func (w *selector) payload(s *Schema, payload []byte, passes *field.Selection) error {
+	m, body, err := s.Message(payload)
+	if err != nil {
+		return err
+	}
+	p, indexes := s.planOf(m), payload[:len(payload)-len(body)]
+	if w.layout != nil && w.layout.Indexes[p.index] != nil {
+		indexes = w.layout.Indexes[p.index]
+	}
+	w.out, w.steps = append(w.out, indexes...), 4096+64*len(payload)
+	return w.fields(p, body, passes)
 }
 
 // fields writes the content of a message that is printed by its fields.
@@ -59,16 +77,42 @@ func (w *selector) fields(p *plan, body []byte, passes *field.Selection) error {
 	if misfit != nil {
 		return misfit
 	}
+	var written []bool // by place, if the message may need zeros
+	if w.layout.Rewrites(p.index) {
+		if w.steps -= len(p.slots) / 4; w.steps < 0 {
+			return bounded.Costly
+		}
+		var few [64]bool
+		if written = few[:]; len(p.slots) > len(few) {
+			written = make([]bool, len(p.slots))
+		}
+	}
 	for it := range p.items(body) {
 		switch inner := passes.Of(it.slot.name); {
 		case inner == nil:
-			w.drop(it)
+			w.zeros = w.zeros && it.isRequiredZero()
 		case inner.Action == field.Hash && it.wire != protowire.BytesType && it.slot.implicit() && it.bits() == 0: // as if it were absent
 		default:
 			if err := w.field(it, inner); err != nil {
 				return err
 			}
+			if written != nil {
+				written[it.slot.place] = true
+			}
 		}
+	}
+	return w.addZeros(p, passes, written)
+}
+
+// addZeros writes the zeros that the source has left out. In a field that has become optional, they would look dropped.
+func (w *selector) addZeros(p *plan, passes *field.Selection, written []bool) error {
+	for i := 0; written != nil && i < len(p.slots); i++ {
+		if s := &p.slots[i]; w.layout.MakesOptional(s.index) && !written[s.place] && passes.Of(s.name) != nil {
+			w.write(s.zero())
+		}
+	}
+	if len(w.out) > field.MaxBytes {
+		return field.TooLarge
 	}
 	return nil
 }
@@ -121,7 +165,7 @@ func (w *selector) field(it item, passes *field.Selection) error {
 	switch s := it.slot; {
 	case len(w.out) > field.MaxBytes:
 		return field.TooLarge
-	case passes.Whole(), passes.Action == field.Keep && s.message == nil:
+	case s.message == nil && (passes.Action == field.Keep || passes.Whole()), passes.Whole() && !w.layout.Rewrites(s.message.index):
 		w.write(it)
 		return nil
 	case passes.Action == field.Replace && s.of.Kind() == protoreflect.StringKind:
@@ -131,6 +175,7 @@ func (w *selector) field(it item, passes *field.Selection) error {
 		key, value := it.entry()
 		inner := passes.Of(key.name())
 		if inner == nil {
+			w.zeros = false
 			return nil
 		}
 		defer w.end(s, w.begin(s))
@@ -154,7 +199,7 @@ func (w *selector) field(it item, passes *field.Selection) error {
 // message writes the content of a message as what it is printed as.
 func (w *selector) message(p *plan, body []byte, passes *field.Selection) error {
 	switch {
-	case p.notation == asFields:
+	case p.notation == asFields, passes.Whole():
 		return w.fields(p, body, passes)
 	case p.notation == asWrapped:
 		it, _ := p.single(body, &p.slots[0])
@@ -210,26 +255,25 @@ func (w *selector) hashed(it item) {
 	w.write(it)
 }
 
-// drop writes a zero for a required field, and nothing for others. The record has all required fields, so it bounds what they become.
-func (w *selector) drop(it item) {
+// isRequiredZero reports whether an item is what a filter of version 0.6 has written for a dropped field.
+func (it item) isRequiredZero() bool { return it.slot.required >= 0 && it.isZero() }
+
+func (it item) isZero() bool {
 	switch s := it.slot; {
-	case s.required < 0:
 	case s.message != nil:
-		defer w.end(s, w.begin(s))
-		p := s.message
-		if p.notation == asDecimal { // Java can't read one without digits
-			w.write(item{&p.slots[0], protowire.BytesType, []byte{0}})
-		}
-		for inner := range p.items(it.value) {
-			if p.notation != asDecimal || inner.slot != &p.slots[0] {
-				w.drop(inner)
+		for inner := range s.message.items(it.value) {
+			digits := s.message.notation == asDecimal && inner.slot == &s.message.slots[0] && string(inner.value) == "\x00"
+			if !digits && !inner.isRequiredZero() {
+				return false
 			}
 		}
+		return true
 	case s.of.Kind() == protoreflect.EnumKind:
-		w.write(item{s, s.wire, protowire.AppendVarint(nil, uint64(s.of.Enum().Values().Get(0).Number()))})
-	default:
-		w.write(s.zero())
+		return protoreflect.EnumNumber(it.bits()) == s.of.Enum().Values().Get(0).Number()
+	case it.wire == protowire.BytesType:
+		return len(it.value) == 0
 	}
+	return it.bits() == 0
 }
 
 func (w *selector) write(it item) {

@@ -134,3 +134,23 @@ func CheckSize(text, bundle int) error {
 	}
 	return nil
 }
+
+// Bundle is the inverse of Resolve, for files whose texts and imports have changed. Its ids only tell the imports apart.
+func Bundle(root *File) *schemapb.Bundle {
+	var all []*schemapb.Schema
+	ids := map[*File]int32{}
+	var add func(*File) int32
+	add = func(f *File) int32 {
+		if ids[f] == 0 {
+			s := &schemapb.Schema{Type: TypeOf(f.Schema), Text: f.Text, Metadata: f.Schema.GetMetadata(), RuleSet: f.Schema.GetRuleSet()}
+			for _, next := range f.Imports {
+				s.References = append(s.References, &schemapb.Reference{Name: next.Name, Id: add(next.File)})
+			}
+			all = append(all, s)
+			s.Id, ids[f] = int32(len(all)), int32(len(all))
+		}
+		return ids[f]
+	}
+	add(root)
+	return &schemapb.Bundle{Schema: all[len(all)-1], Imports: all[:len(all)-1]}
+}
