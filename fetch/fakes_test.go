@@ -252,7 +252,7 @@ func (w *fixture) Plan(_ context.Context, queries []segment.PlanQuery) ([]segmen
 		case l.stopped && q.Offset == l.high:
 			out[i].Code, out[i].Stopped = kafka.TopicAuthorizationFailed, true
 		case l.withheld > 0 && q.Offset >= l.withheld:
-			out[i] = segment.PartitionPlan{Code: kafka.KafkaStorageError}
+			out[i].Code = kafka.KafkaStorageError
 			continue
 		}
 		size := int64(0)

@@ -65,8 +65,10 @@ type part struct {
 	lookedUpAgain bool         // see renamed
 	replanned     bool         // see replan
 	code          int16
-	denied        string // why the ACLs deny the topic
-	stopped       bool   // it is at the end of a mirror that has stopped
+	denied        string        // why the ACLs deny the topic
+	stopped       bool          // it is at the end of a mirror that has stopped
+	since         uint64        // if above the request's, only later queries count for the partition
+	askAgain      time.Duration // when to do so, while the verdict is uncopied
 	crossed       crossing
 	view          view
 	reads         []*chunk.Read

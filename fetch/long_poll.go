@@ -62,7 +62,7 @@ type summary struct {
 	bytes   int64
 	open    bool          // a query to the control plane is open
 	blank   bool          // one such query is about a partition of which nothing is known
-	retry   bool          // a query failed and must be retried, because no event may ever wake the request
+	retry   bool          // a query must be repeated, because no event may ever wake the request
 	errors  bool          // there are errors to delay
 	urgent  bool          // there is an error that the client acts on at once
 	lead    time.Duration // how long to wait for consumers that are behind
@@ -117,7 +117,7 @@ func (f *fetch) lookOnce(wake func()) summary {
 		case asking:
 			s.open = true
 			s.blank = s.blank || !v.known
-		case unavailable:
+		case unavailable, uncopied:
 			s.retry = true
 		case refused:
 			if v.code == kafka.OffsetOutOfRange {
@@ -146,18 +146,25 @@ func (f *fetch) lookOnce(wake func()) summary {
 
 // lookAt finds out what a partition has for the request, in at most room locations. The caller holds the handler's lock.
 func (f *fetch) lookAt(now time.Duration, p *part, room int) {
-	if p.view.withheld {
+	planner := f.h.planner
+	switch {
+	case p.view.verdict == uncopied && now >= p.askAgain:
+		p.since = planner.arrive()
+	case p.view.withheld:
 		return // a track keeps few negative answers, so many requests that looked again would ask in turns without a pause
 	}
-	planner := f.h.planner
 	if !f.keepsGaps && planner.cross(now, p.partition, p.offset, &p.crossed, f.committed()) && !f.showsMarkers() {
 		p.view = planner.tracks[p.partition].ends()
 		p.view.verdict = atFinalGap
 		return
 	}
-	p.view = planner.look(now, f.since, p.partition, p.crossed.from, max(1, min(int64(p.maxBytes), f.maxBytes())), room, f.committed())
-	if p.view.withheld && p.view.code == kafka.TopicAuthorizationFailed {
+	p.view = planner.look(now, max(f.since, p.since), p.partition, p.crossed.from, max(1, min(int64(p.maxBytes), f.maxBytes())), room, f.committed())
+	switch {
+	case !p.view.withheld:
+	case p.view.code == kafka.TopicAuthorizationFailed:
 		p.stopped, p.view.verdict = true, atEnd
+	case !f.keepsGaps: // the error would end the consumers of KafkaJS. A share group's member must give its records back
+		p.askAgain, p.view.verdict = now+f.h.cfg.AskBackoff, uncopied
 	}
 }
 

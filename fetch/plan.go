@@ -29,6 +29,8 @@ const (
 	atEnd
 	// atFinalGap: no offset up to the end has a record, so the answer is a marker.
 	atFinalGap
+	// uncopied: a mirror has yet to copy the offset again, so the request waits as at the end.
+	uncopied
 	// asking: a query to the control plane is open. Its answer wakes the waiters.
 	asking
 	// unavailable: the last query failed within AskBackoff, and no known location has the offset.
@@ -372,13 +374,14 @@ func (p *planner) answer(now time.Duration, q pendingQuery, plan *segment.Partit
 	t.close(q)
 	t.hasFail = false
 	if plan.Code != 0 {
-		if plan.Stopped {
+		withheld := plan.Stopped || plan.Uncopied()
+		if withheld {
 			t.raise(plan.LogStart, plan.HighWatermark, plan.LastStable)
 		} else if plan.Code == kafka.TopicAuthorizationFailed {
 			p.invalidate(t)
 			t.removed = true
 		}
-		t.addNegative(negative{code: plan.Code, offset: q.Offset, tick: q.tick, withheld: plan.Stopped || plan.Code == kafka.KafkaStorageError})
+		t.addNegative(negative{code: plan.Code, offset: q.Offset, tick: q.tick, withheld: withheld})
 		t.waiting.wakeAll()
 		return
 	}

@@ -22,7 +22,7 @@ func (f *fetch) delayErrors(ctx context.Context) {
 		if o.records.size > 0 || o.code == kafka.OffsetOutOfRange {
 			return
 		}
-		failed = failed || o.code != 0
+		failed = failed || o.code != 0 || f.parts[i].view.verdict == uncopied // also with min_bytes 0
 	}
 	if until := f.start + min(f.maxWait(), errorHold); failed && until > f.h.now() {
 		f.h.wait(ctx, until, f.draining, f.h.ctx.Done())
@@ -61,7 +61,7 @@ func (f *fetch) mentioned() []answered {
 		p := &f.parts[i]
 		f.raiseEnds(p)
 		o := &p.out
-		if f.showsMarkers() && o.code == 0 && o.records.size == 0 && p.crossed.from > p.offset {
+		if f.showsMarkers() && o.code == 0 && o.records.size == 0 && (p.crossed.from > p.offset || p.askAgain > 0) {
 			o.high, o.stable = p.offset, min(o.stable, p.offset) // or kafka-go takes the empty answer for a broken one, and reconnects
 		}
 		if f.session != nil && !f.session.mustMention(p.ref, o.code, o.high, o.logStart, o.records.size) && f.incremental {

@@ -60,29 +60,36 @@ func TestAStopIsReportedAfterAllRecords(t *testing.T) {
 	})
 }
 
-// More consumers than a track has negative answers ask at different offsets, while one reads what is there.
-func TestOffsetsThatAreNotCopiedAgainFailAloneAndAfterAPause(t *testing.T) {
+// More consumers than a track has negative answers wait at different offsets, while others read what is there.
+func TestConsumersWaitForOffsetsThatAreCopiedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
 		p, h := w.partition("events", 0), w.handler()
 		w.produce(frame{p, batches(batchOf(1, 10, 10))})
 		w.produce(frame{p, batches(batchOf(2, 90, 10))})
 		w.set(func() { w.logs[p].withheld, w.slowPlans = 10, time.Millisecond })
+		for version, high := range map[int16]int64{10: 50, 12: 100} {
+			began := time.Now()
+			got := only(t, serve(t, h, w.request(version, 500, int32(12-version), 1<<20, ask{"events", 0, 50, 1 << 20})))
+			if got.ErrorCode != 0 || len(got.RecordBatches) > 0 || got.HighWatermark != high || time.Since(began) != errorHold {
+				t.Errorf("version %d: %+v", version, got)
+			}
+		}
+		const copying, count = 2 * time.Second, 60
+		time.AfterFunc(copying, func() { w.set(func() { w.logs[p].withheld = 0 }) })
 		var consumers sync.WaitGroup
 		began := time.Now()
-		for offset := range topic.Offset(60) {
+		for offset := range topic.Offset(count) {
 			consumers.Go(func() {
 				got := only(t, serve(t, h, w.request(12, 9000, 1, 1<<20, ask{"events", 0, offset, 1 << 20})))
-				readable := got.ErrorCode == 0 && len(got.RecordBatches) > 0
-				paused := got.ErrorCode == kafka.KafkaStorageError && time.Since(began) == errorHold
-				if readable != (offset < 10) || paused == readable {
-					t.Errorf("offset %d after %s: code %d", offset, time.Since(began), got.ErrorCode)
+				if took := time.Since(began); got.ErrorCode != 0 || len(got.RecordBatches) == 0 || (took < copying) != (offset < 10) || took > copying+errorHold {
+					t.Errorf("offset %d after %s: code %d", offset, took, got.ErrorCode)
 				}
 			})
 		}
 		consumers.Wait()
 		w.set(func() {
-			if w.plans > 200 || w.lookups > 60 {
+			if most := 3 * count * int(copying/h.cfg.AskBackoff); w.plans > most || w.lookups > count+2 {
 				t.Errorf("%d plans and %d lookups", w.plans, w.lookups)
 			}
 		})

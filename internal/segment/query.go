@@ -3,6 +3,7 @@ package segment
 import (
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -29,6 +30,11 @@ type PartitionPlan struct {
 	Locations []Location
 	// Stopped means that the offset is the end of a mirror that gets no more records. Code is 29 then, and the ends are set.
 	Stopped bool
+}
+
+// Uncopied reports whether the offset of a query is one that a mirror has yet to copy again. No other plan with error 56 has ends.
+func (p *PartitionPlan) Uncopied() bool {
+	return p.Code == kafka.KafkaStorageError && p.HighWatermark > 0
 }
 
 // Event is a change of a watched partition.

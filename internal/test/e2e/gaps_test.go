@@ -24,10 +24,15 @@ var gapClients = []string{"java", "confluent-kafka", "franz-go", "sarama", "kafk
 // audience is a running consumer of each client, by name.
 type audience map[string]*driverRun
 
-func startAudience(t *testing.T, c *cluster, topic string) audience {
+// startAudience starts consumers without a consumer group, or with a prefix each in a group of its own.
+func startAudience(t *testing.T, c *cluster, topic, groupPrefix string) audience {
 	a := audience{}
 	for _, name := range gapClients {
-		a[name] = openDriver(t, name).start(t, "consume", "--bootstrap", brokers(c.analytics), "--topic", topic, "--stay", "true", "--timeout", "600s")
+		args := []string{"consume", "--bootstrap", brokers(c.analytics), "--topic", topic, "--stay", "true", "--timeout", "600s"}
+		if groupPrefix != "" {
+			args = append(args, "--group", groupPrefix+name)
+		}
+		a[name] = openDriver(t, name).start(t, args...)
 	}
 	return a
 }
@@ -95,7 +100,7 @@ func TestClientsReadGapsUntilAStop(t *testing.T) {
 	if got := c.isthmus("topic", "describe", "second", "--output", "json"); !strings.Contains(got, `"records":3`) {
 		t.Errorf("gaps count as records: %s", got)
 	}
-	readers := startAudience(t, c, "second")
+	readers := startAudience(t, c, "second", "")
 	readers.hasRead(t, "2:a", "6:b", "8:c")
 	staysCalm(t, c.analytics[0], len(readers))
 	transact("d")
@@ -139,15 +144,15 @@ func TestClientsWaitWhileAMirrorCopiesAgain(t *testing.T) {
 		"--format", "json", "--where", "level in (1,2)", "--keep", "level")
 	c.isthmus("grant", "delete", "trusted-analytics-fetch") // it is for the source
 	c.isthmus("grant", "create", "--group", "analytics", "--access", "fetch", "--share", "partner", "--yes")
-	running, before := startAudience(t, c, "theirs"), []string{at(1, 2), at(3, 1), at(4, 2), at(5, 1)}
+	running, before := startAudience(t, c, "theirs", ""), []string{at(1, 2), at(3, 1), at(4, 2), at(5, 1)}
 	running.hasRead(t, before...)
 
 	copier.signal(syscall.SIGSTOP)
 	c.isthmus("mirror", "alter", "theirs", "--where", "level=2", "--yes")
-	late := startAudience(t, c, "theirs")
-	eventually.True(t, "the late consumers have asked several times", func() bool {
-		return metric(t, c.analytics[0].http, "isthmus_fetch_errors_total", `code="56"`) >= float64(10*len(late))
-	})
+	late := startAudience(t, c, "theirs", "analytics.")
+	for name, run := range late {
+		eventually.True(t, name+" has its partition", func() bool { return len(events(run.said(), "assigned")) > 0 })
+	}
 	staysCalm(t, c.analytics[0], len(running)+len(late))
 	copier.signal(syscall.SIGCONT)
 	late.hasRead(t, at(1, 2), at(4, 2))
