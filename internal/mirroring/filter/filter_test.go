@@ -273,14 +273,3 @@ func TestAPositionInAListHidesNoConditionOnAHashedField(t *testing.T) {
 		}
 	}
 }
-
-func TestSameKeys(t *testing.T) {
-	for pair, want := range map[[2]string]bool{
-		{"", "keep @key"}: true, {"hash @key", "where a=1; hash @key,b"}: true, {"where @key in a,b", "where @key in b,a"}: true,
-		{"", "hash @key"}: false, {"", "where @key=a"}: false, {"where @key in a,b", "where @key=a"}: false,
-	} {
-		if a, b := rulesOf(t, pair[0]), rulesOf(t, pair[1]); a.SameKeys(b) != want || b.SameKeys(a) != want {
-			t.Errorf("%q, want %t", pair, want)
-		}
-	}
-}

@@ -300,17 +300,6 @@ func (r *Rules) SuitCompaction() error {
 	return nil
 }
 
-// SameKeys reports whether two rules give a mirror the same keys, with the same secret. Otherwise no later record of a compacted source
-// would replace the earlier ones.
-func (r *Rules) SameKeys(other *Rules) bool {
-	key := Part{Key: true}
-	return r.Shows(key) == other.Shows(key) && r.impliesKeyConditions(other) && other.impliesKeyConditions(r)
-}
-
-func (r *Rules) impliesKeyConditions(other *Rules) bool {
-	return other == nil || !slices.ContainsFunc(other.conditions, func(c condition) bool { return c.about.Key && !r.implies(c) })
-}
-
 func (r *Rules) implies(wider condition) bool {
 	return r != nil && slices.ContainsFunc(r.conditions, func(c condition) bool { return c.narrows(wider) })
 }
