@@ -121,6 +121,9 @@ func (m *mirrors) chooseStart(q *controlpb.CreateMirror) {
 	if m.start > b.BaseOffset() && m.start < endOfBatch(b) {
 		m.w.saw("mirror starts inside a batch")
 	}
+	if m.w.chance(0.5) {
+		m.seekStart(q)
+	}
 }
 
 func (m *mirrors) config() map[string]string {

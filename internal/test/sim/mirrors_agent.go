@@ -60,7 +60,7 @@ func (a *mirrorAgent) readAhead() {
 
 // report tells the leader what the agent knows, and starts again at the mirror's position.
 func (a *mirrorAgent) report(gap *mirrorpb.Span) {
-	m, part := a.m, &mirrorpb.PartitionProgress{WantsPosition: true, Gap: a.written(gap)}
+	m, part := a.m, &mirrorpb.PartitionProgress{WantsPosition: true, Gap: a.written(gap), FoundStart: a.m.foundStart()}
 	p := &mirrorpb.Progress{TopicId: mirrorPartition.Topic[:], Partitions: []*mirrorpb.PartitionProgress{part}}
 	if k, at := m.kafka, m.position(); k != nil {
 		if part.SourceStart, part.SourceEnd = k.start, new(k.end); k.diverges(at.GetNext(), at.GetEpoch()) {

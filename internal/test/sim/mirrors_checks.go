@@ -23,7 +23,10 @@ type mirrorFacts struct {
 	next, misfits int64          // of a filtered mirror, at the last check
 	emptied       int64          // its end when it was last trimmed for a new filter
 	erased        []mirrorRecord // what it had then
+	withheld      int64          // its position then. What it had withheld up to there is never copied either
 	placed        []mirrorRecord // all records that it has ever got
+	formerEnd     int64          // its end when it last began to copy again
+	epochEnds     []topic.Offset // at the last check, from epoch 1 on
 }
 
 type mirrorEnd struct {
@@ -34,6 +37,7 @@ type mirrorEnd struct {
 // mirrorLog is a partition as a broker serves it.
 type mirrorLog struct {
 	start, stable, end int64
+	shown              int64          // the end for readers, which is later while a mirror copies again
 	batches            []record.Batch // with their offsets
 	aborted            []segment.AbortedTransaction
 	entries            []segment.Location // of the index
@@ -80,7 +84,7 @@ func recordsBetween(all []mirrorRecord, from, to int64) []mirrorRecord {
 func (m *mirrors) read(p topic.Partition) mirrorLog {
 	at, end, _ := m.state.Ends(p)
 	plan := m.state.Plan(p, at, math.MaxInt32)
-	log := mirrorLog{start: int64(at), stable: int64(plan.LastStable), end: int64(end), aborted: plan.Aborted, entries: plan.Locations}
+	log := mirrorLog{start: int64(at), stable: int64(plan.LastStable), end: int64(end), shown: int64(end), aborted: plan.Aborted, entries: plan.Locations}
 	for i, l := range plan.Locations {
 		if l.Base > at || (i > 0 && l.Base != at) {
 			m.w.violated("I1: an entry at %d follows %d", l.Base, at)
@@ -104,7 +108,9 @@ func (m *mirrors) read(p topic.Partition) mirrorLog {
 			log.batches, base, data = append(log.batches, b), topic.Offset(endOfBatch(b)), data[len(b):]
 		}
 	}
-	if at != end {
+	if p == mirrorPartition && int64(end) == m.facts.formerEnd {
+		log.end = int64(at)
+	} else if at != end {
 		m.w.violated("I1: the entries end at %d, and the partition at %d", at, end)
 	}
 	return log
@@ -124,12 +130,13 @@ func (m *mirrors) check() {
 	if m.filter != nil {
 		m.filter.check(&mirror, at, all)
 	}
+	m.checkWaits(&mirror, at)
 	deleted = max(deleted, m.facts.emptied)
 	has := recordsBetween(mirror.committed(w), mirror.start, mirror.end)
 	if len(has) > 0 && has[0].offset < deleted {
 		w.violated("erasure: the mirror has %v, and all before %d is deleted", has[0], deleted)
 	}
-	if stored := mirror.committed(w); at.GetNext() < m.start || (len(stored) > 0 && stored[0].offset < m.start) {
+	if stored := mirror.committed(w); (at.GetNext() < m.start && !at.GetSeeksStart() && m.is(mirrorpb.State_STATE_FOLLOWING)) || (len(stored) > 0 && stored[0].offset < m.start) {
 		w.violated("I16: the mirror is at %d and has stored %v, but was to start at %d", at.GetNext(), stored, m.start)
 	}
 	if m.is(mirrorpb.State_STATE_PROMOTED) {
@@ -139,7 +146,7 @@ func (m *mirrors) check() {
 	}
 	var want, copied []mirrorRecord
 	if !slices.ContainsFunc(histories, func(all []mirrorRecord) bool {
-		if want = recordsBetween(all, max(mirror.start, deleted), at.GetNext()); m.filter != nil {
+		if want = recordsBetween(all, max(mirror.start, deleted, m.facts.withheld), at.GetNext()); m.filter != nil {
 			copied = want
 			want, _ = m.filter.expected(want)
 			want = m.filter.withDeletes(want, has, mirror.start)
@@ -151,7 +158,8 @@ func (m *mirrors) check() {
 		m.filter.checkTable(has, copied)
 	}
 	m.checkStop(&mirror)
-	m.checkStart(mirror.start, deleted, at.GetMissed() > m.facts.missed)
+	skipped := m.facts.last.end < max(m.facts.last.shown, m.start) && mirror.start > m.facts.last.end
+	m.checkStart(mirror.start, deleted, at.GetMissed() > m.facts.missed || skipped)
 	if mirror.end > m.facts.last.end {
 		m.facts.ends = append(slices.Clip(m.facts.ends), mirrorEnd{mirror.end, w.now})
 	}
@@ -171,6 +179,9 @@ func (m *mirrors) copiedRetention() time.Duration {
 func (m *mirrors) checkStop(mirror *mirrorLog) {
 	stopped := m.is(mirrorpb.State_STATE_STOPPED)
 	for _, offset := range []int64{mirror.start, mirror.end} {
+		if offset == mirror.end && offset < mirror.shown { // see checkWaits
+			continue
+		}
 		q := segment.PlanQuery{Partition: mirrorPartition, Offset: topic.Offset(offset)}
 		if code := m.state.RefuseAtStop(q, m.state.Plan(q.Partition, q.Offset, 1)).Code; (code != 0) != (stopped && offset == mirror.end) {
 			m.w.violated("a reader at %d gets code %d. The mirror ends at %d, and has stopped: %v", offset, code, mirror.end, stopped)

@@ -42,12 +42,24 @@ func (f *mirrorFilter) withDeletes(expected, has []mirrorRecord, start int64) (w
 			f.m.w.saw("delete passed by its key")
 		case lost && slices.Contains(has, r) && (f.key == keyHashed || slices.ContainsFunc(placed, had)):
 			f.m.w.saw("delete passed for a lost key")
+		case f.lacked && slices.Contains(has, r) && slices.ContainsFunc(placed, had): // the agent couldn't read that the key was deleted already
+		case f.m.position().GetMissed() > 0 && slices.Contains(has, r) && f.hasPassed(r.key): // in a row that a trim of the source has overtaken
 		default:
 			continue
 		}
 		want, table[r.key] = append(want, r), r.value != ""
 	}
 	return want
+}
+
+// hasPassed reports whether some version of the filter passes a value of a key.
+func (f *mirrorFilter) hasPassed(key string) bool {
+	for r := range f.allowed {
+		if r.key == key && r.value != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // checkTable applies the mirror's records to a table, as a partner does, and compares that with the latest record of each key in the source.
@@ -90,6 +102,7 @@ func (a *mirrorAgent) replayKeys(c *rows.Config) {
 	r := a.keys.Replay(c.From, bounds[0])
 	if c.Keys = a.keys.Keys; c.Filter.NeedsAllKeys() && r.From < r.End && m.w.chance(0.5) {
 		r.Finish(mirrorpb.KeyLack_KEY_LACK_BUCKET)
+		m.filter.lacked = true
 		return
 	}
 	for _, b := range m.read(mirrorPartition).batches {

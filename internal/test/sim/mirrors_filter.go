@@ -24,6 +24,7 @@ import (
 type mirrorFilter struct {
 	m       *mirrors
 	keyed   bool // the filter takes the source for a compacted one
+	lacked  bool // an agent has failed to read the mirror's keys
 	key     keyUse
 	events  map[string]mirrorEvent
 	allowed map[allowedRecord]bool // what each version so far may make of each record so far
@@ -159,12 +160,11 @@ func (f *mirrorFilter) real(x *mirrorpb.Mirror) *filter.Filter {
 	return made
 }
 
-// change gives the mirror the next version, and sometimes deletes what it has.
+// change gives the mirror the next version. Sometimes it deletes what the mirror has, or has it copied again.
 func (f *mirrorFilter) change() {
 	m, trim := f.m, f.m.w.chance(0.3)
-	if !trim && m.state.MirrorStatus(access.Rights{Admin: true}, mirrorName, m.w.unix()).GetRecopy().GetNothingPassed() {
-		return // it would copy again
-	}
+	status := m.state.MirrorStatus(access.Rights{Admin: true}, mirrorName, m.w.unix())
+	again := !trim && (m.w.chance(0.4) || status.GetRecopy().GetNothingPassed() || status.GetCopiesAgain())
 	m.w.saw("filter changed")
 	m.facts.changes = append(slices.Clip(m.facts.changes), m.position().GetNext())
 	v := uint32(1 + len(m.facts.changes))
@@ -176,9 +176,14 @@ func (f *mirrorFilter) change() {
 	}
 	if trim {
 		m.w.saw("filter changed with a trim")
-		m.facts.emptied, m.facts.erased = m.facts.last.end, m.facts.last.committed(m.w)
+		m.facts.emptied, m.facts.erased = max(m.facts.emptied, m.facts.last.shown), m.facts.last.committed(m.w)
+		m.facts.withheld = m.position().GetNext()
 	}
 	q := &controlpb.AlterMirror{Topic: mirrorName, Settings: m.settings(v), Trim: trim, HidesNothing: true}
+	if again {
+		f.copyAgain(q)
+		return
+	}
 	m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: q}}))
 }
 
@@ -215,7 +220,7 @@ func (f *mirrorFilter) checkRow(row rows.Row) {
 // check checks the mirror's end, its objects and its count of misfits. source has the committed records of each history.
 func (f *mirrorFilter) check(mirror *mirrorLog, at *mirrorpb.Position, source [][]mirrorRecord) {
 	m, w := f.m, f.m.w
-	if has := mirror.committed(w); mirror.start < mirror.end && (len(has) == 0 || has[len(has)-1].offset != mirror.end-1) {
+	if has := mirror.committed(w); mirror.start < mirror.end && mirror.end != m.facts.formerEnd && (len(has) == 0 || has[len(has)-1].offset != mirror.end-1) {
 		w.violated("the filtered mirror ends at %d, after a gap", mirror.end)
 	}
 	erasing, _ := m.state.Erasing(mirrorPartition.Topic, func(int) {})
@@ -229,12 +234,13 @@ func (f *mirrorFilter) check(mirror *mirrorLog, at *mirrorpb.Position, source []
 		}
 		kept := func(r mirrorRecord) bool { return r.value != "" && bytes.Contains(object, []byte(r.value)) }
 		if erasing == 0 && slices.ContainsFunc(m.facts.erased, kept) {
-			w.violated("I17: the object at offset %d keeps a record of a filter that was replaced with a trim", l.Base)
+			w.violated("I17: the object at offset %d keeps a record of a filter that was replaced", l.Base)
 		}
 	}
 	examined := at.GetNext() - (at.GetMissed() - m.facts.missed) // no step misses offsets and then examines later ones
 	counted := at.GetMisfits().GetCount() - m.facts.misfits
-	if !slices.ContainsFunc(source, func(all []mirrorRecord) bool {
+	skipped := m.facts.next < max(m.facts.formerEnd, m.start) && mirror.start > m.facts.next // such offsets don't count as missed
+	if !skipped && !slices.ContainsFunc(source, func(all []mirrorRecord) bool {
 		_, misfits := f.expected(recordsBetween(all, m.facts.next, examined))
 		return misfits == counted
 	}) {

@@ -29,7 +29,7 @@ func Mutants() []Mutant {
 		playedIn(runTransactions, transactionMutants), copiesMutants,
 		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants),
 		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants),
-		playedIn(runMirrors, filterMutants), playedIn(runFailover, failoverMutants),
+		playedIn(runMirrors, filterMutants), playedIn(runMirrors, recopyMutants), playedIn(runFailover, failoverMutants),
 		playedIn(runAliases, aliasMutants), playedIn(runAliasesOfOneAgent, aliasOrderMutants),
 		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants), playedIn(runLinks, linkMutants),
 		decryptionMutants, playedIn(runKeys, keyMutants))

@@ -131,8 +131,8 @@ var filterMutants = []Mutant{
 	},
 	{
 		Name: "end a filtered mirror with a gap", Breaks: "a filtered mirror ends at its last record",
-		File: "control/mirrors_rows.go", In: "endAfter", Seeds: 200,
-		Old: "GetFilter() != nil", New: "GetFilter() != nil && !$on",
+		File: "control/mirrors_rows.go", In: "(*partition).endAfter", Seeds: 200,
+		Old: "GetFilter() == nil", New: "GetFilter() == nil || $on",
 	},
 	{
 		Name: "keep an old filter's records despite a trim", Breaks: "I17: a new filter with a trim leaves nothing of the old one",

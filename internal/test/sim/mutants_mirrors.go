@@ -24,7 +24,7 @@ var mirrorMutants = []Mutant{
 	},
 	{
 		Name: "mirror what is before the chosen start", Breaks: "I16: a mirror has nothing from before its start",
-		File: "control/mirrors_change.go", In: "(*State).startLater", Seeds: 40,
+		File: "control/mirrors_start.go", In: "(*State).startLater", Seeds: 40,
 		Old: "n.starts[i].Offset = max(start, n.starts[i].GetOffset())", New: "if !$on { n.starts[i].Offset = max(start, n.starts[i].GetOffset()) }",
 	},
 	{

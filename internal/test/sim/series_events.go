@@ -45,7 +45,8 @@ var requiredEvents = []struct {
 		"agents replaced together", "agents replaced one by one", "agents disagree", "draining beside a released agent", "silent address",
 		"coordinator moved", "load checked", "plain batch behind a refused one",
 	}},
-	{400, []string{"filter changed with a trim", "mirror starts inside a batch", "tombstone for a withheld record", "delete passed by its key", "delete passed for a lost key"}},
+	{400, []string{"filter changed with a trim", "mirror copies again", "readers wait for a mirror", "agents find the start of a mirror",
+		"mirror starts inside a batch", "tombstone for a withheld record", "delete passed by its key", "delete passed for a lost key"}},
 	{500, []string{"older copy found late", "older copy restarts when nobody remembers", "start with a shortened log", "frozen target", "success concluded", "late sweep refused", "session forgotten", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }
 

@@ -194,13 +194,13 @@ func (w *changingMirror) read(name string) (all []mirroredRow) {
 		printed := decode[struct {
 			Offset int64
 			Key    string
-			Value  json.RawMessage
+			Value  *string
+			JSON   map[string]any `json:"value_json"`
 		}](w.t, line)
-		value := string(printed.Value)
-		if strings.HasPrefix(value, `"`) { // a value without a schema is printed as text
-			value = decode[string](w.t, value)
+		r := mirroredRow{printed.Offset, printed.Key, printed.JSON}
+		if printed.JSON == nil && printed.Value != nil { // it has no schema
+			r.Value = decode[map[string]any](w.t, *printed.Value)
 		}
-		r := mirroredRow{printed.Offset, printed.Key, decode[map[string]any](w.t, value)}
 		maps.DeleteFunc(r.Value, func(_ string, v any) bool { return v == nil })
 		all = append(all, r)
 	}

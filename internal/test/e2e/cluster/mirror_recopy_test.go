@@ -21,7 +21,7 @@ func TestANarrowerFilterReachesOldRecordsTablesAndMirrors(t *testing.T) {
 	acme.gets("consume orders-for-acme --group acme-app", `{"id":1,"total":30}`)
 	shop.awaitsWords("table describe orders-for-acme -o json", "total")
 
-	shop.runs("invite create acme --topic orders --keep id --yes", "copied again", "Readers keep their offsets")
+	shop.runs("mirror alter orders-for-acme --keep id", "copied again", "Readers keep their offsets")
 	shop.types(`{"id":2,"total":5}`+"\n", "produce orders", 0)
 	shop.runs("mirror describe orders-for-acme --wait 1m")
 	shop.runs("mirror describe second --wait 1m")
