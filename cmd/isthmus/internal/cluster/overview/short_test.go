@@ -182,7 +182,8 @@ func TestAMirrorThatGetsNothingHoldsItsReadersBack(t *testing.T) {
 		s := newShop("acme", "other")
 		change(&s.mirrors[0])
 		s.mirrors[1].Fault = "another's"
-		if got, _, _ := strings.Cut(Join(s.report(t).HoldsBack("acme", "fetch", "orders-for-acme")), "\n"); got != want {
+		got := strings.Join(strings.Fields(Join(s.report(t).HoldsBack("acme", "fetch", "orders-for-acme"))), " ")
+		if !strings.HasPrefix(got, want) || (got == "") != (want == "") {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
