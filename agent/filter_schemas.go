@@ -45,9 +45,9 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 		}
 		return s.(filter.Schema), nil // contractSource parses with package formats
 	}
-	values := f.outside[from.GetKafka()]
-	if values == nil {
-		return nil, fmt.Errorf("the agent's file for --source %s has no section registry: add it", from.GetKafka())
+	values, err := f.outsideOf(from)
+	if err != nil {
+		return nil, err
 	}
 	s, err := values.Schema(ctx, from.GetTopic(), tag, since)
 	if s == nil {
@@ -78,6 +78,13 @@ func (f filterSchemas) register(ctx context.Context, m *mirrorpb.Mirror, tag sch
 	}
 	f.log.Warn(m.GetSource().GetTopic(), "cannot register a schema for a mirror", "topic", m.GetSource().GetTopic(), "error", err)
 	return 0, errors.New("the control plane doesn't register the mirror's schema, and the agent's log says why")
+}
+
+func (f filterSchemas) outsideOf(from *mirrorpb.Source) (*schemacopy.Values, error) {
+	if values := f.outside[from.GetKafka()]; values != nil {
+		return values, nil
+	}
+	return nil, fmt.Errorf("the agent's file for --source %s has no section registry: add it", from.GetKafka())
 }
 
 func topicOf(from *mirrorpb.Source) *topic.Topic {

@@ -26,6 +26,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 		OffsetSince: a.fetcher.OffsetSince, ForgetLocations: a.fetcher.Withdraw,
 		Plan: a.client.PlanOwnMirror, Get: a.stores.getMirrored,
 		Poll: a.client.PollMirrors, Schema: schemas.find, RegisterSchema: schemas.register, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
+		SchemaHistory: schemas.history, Describe: a.describeSource,
 	})
 	if err != nil {
 		return err

@@ -113,6 +113,9 @@ func (s *State) eachMirror(ids []topic.ID) iter.Seq2[*mirrorpb.Mirror, *topicEnt
 
 // putMirror stores a mirror. Call it again after the mirror's topic has been deleted or restored.
 func (s *State) putMirror(m *mirrorpb.Mirror) {
+	if m.GetState() != following { // no budget counts the lists of a deleted mirror
+		m = mirroring.Brief(m)
+	}
 	if old, replaced := s.mirrors.byID.Set(string(m.GetTopicId()), m); replaced {
 		s.listMirror(old, false)
 	}

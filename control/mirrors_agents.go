@@ -70,6 +70,7 @@ func (s *State) MirrorNews(session uint64, p *mirrorpb.Progress, now int64) (new
 	news = &mirrorpb.Progress{}
 	if m.GetState() == following {
 		news.Stop, fault = shortReason(p.GetStop()), s.shapeNews(m, t, p, news)
+		news.Listed = s.listedNews(m, p.GetListed())
 	}
 	for _, x := range p.GetPartitions() {
 		if x = s.partitionNews(m, t, x, now); x != nil {
@@ -179,6 +180,8 @@ func (s *State) noteProgress(c *controlpb.MirrorsCommand, r *Result) {
 		// The agent stops the mirror. Ignore its progress: the source may have been deleted and created again under the same name.
 		case news.GetStop() != "":
 			s.failMirror(m, t, news.GetStop(), r)
+		case news.GetListed() != nil: // the agent hasn't copied with this filter, so it has no other news that can't wait
+			s.list(m, t, news.GetListed().GetKeep())
 		default:
 			s.noteNews(x, m, t, news, r)
 		}

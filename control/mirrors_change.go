@@ -254,20 +254,23 @@ func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
 	return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: ask an operator to upgrade them")
 }
 
-// maxFilterBytes limits one encoded filter. maxOwnerFilterBytes limits one owner's filters in a group, because its agents keep them parsed,
-// at many times that size. Before version 14 of the log's rules, all owners shared that limit.
-const maxFilterBytes, maxOwnerFilterBytes = 16 << 10, 2 << 20
+// maxOwnerFilterBytes limits one owner's filters in a group, because its agents keep them parsed, at many times that size. Before version
+// 14 of the log's rules, all owners shared that limit.
+const maxOwnerFilterBytes = 2 << 20
+
+// filterSize leaves out the values of lists, which have limits of their own.
+func filterSize(x *mirrorpb.Settings) int { return proto.Size(mirroring.WithoutValues(x).GetFilter()) }
 
 // checkFilterBytes refuses settings with which a mirror's owner would exceed maxOwnerFilterBytes. As for the agents' turns, the owner is the
 // share of the source, or the mirror's share if the source is at Kafka.
 func (s *State) checkFilterBytes(x *mirrorpb.Settings, t *topic.Topic, source *topicEntry) base.Status {
-	owner, size := t.Share, proto.Size(x.GetFilter())
+	owner, size := t.Share, filterSize(x)
 	if source != nil {
 		owner = source.topic.Share
 	}
 	for m, other := range s.eachMirror(s.mirrors.ofGroup[x.GetGroup()]) {
 		if other.topic.ID != t.ID && (s.rules < base.FilterRules || cmp.Or(m.GetSource().GetShare(), other.topic.Share) == owner) {
-			size += proto.Size(m.GetSettings().GetFilter())
+			size += filterSize(m.GetSettings())
 		}
 	}
 	switch {
@@ -290,8 +293,8 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 		return base.Refuse(kafka.InvalidConfig, "a mirror can't keep records longer than its source")
 	case x.GetRetentionMs() > 0 && x.GetRetentionMs() != was.GetRetentionMs() && !t.Config.Cleanup.Expires():
 		return base.Refuse(kafka.InvalidConfig, "the source has cleanup.policy=compact, so a retention would have no effect")
-	case proto.Size(x.GetFilter()) > maxFilterBytes:
-		return base.Refuse(kafka.InvalidConfig, "the filter has more than %d KiB: shorten it", maxFilterBytes>>10)
+	case filterSize(x) > mirroring.MaxFilterBytes:
+		return base.Refuse(kafka.InvalidConfig, "the filter has more than %d KiB: shorten it, or put a condition's values into a file", mirroring.MaxFilterBytes>>10)
 	case x.GetFilter().GetEnvelope() != "" && s.rules < base.FilterRules:
 		return base.Refuse(kafka.UnsupportedVersion, "an envelope %s", base.NeedsUpgrade)
 	case group == was.GetGroup():
@@ -303,7 +306,7 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
 		return base.Refuse(kafka.PolicyViolation, "group %s copies %d mirrors, which is the limit: use another group", group, mirroring.MaxOfGroup)
 	}
-	return c.s.checkFilterBytes(x, t, source)
+	return cmp.Or(c.s.checkFilterBytes(x, t, source), c.s.checkLists(x, t, source))
 }
 
 // begin makes a new topic a mirror.
@@ -365,7 +368,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 			"isthmus mirror alter %[1]s --trim deletes them", t.topic.Name)
 	case m.GetState() == promoted, m.GetState() == stopped && s.rules < base.RecopyRules:
 		return nil, base.Refuse(kafka.PolicyViolation, "mirror %s no longer follows its source: isthmus mirror describe %[1]s", t.topic.Name)
-	case q.GetWas() != nil && !proto.Equal(q.GetWas(), was) && !proto.Equal(next, was):
+	case q.GetWas() != nil && !proto.Equal(mirroring.WithoutValues(q.GetWas()), mirroring.WithoutValues(was)) && !proto.Equal(next, was):
 		return nil, base.Refuse(kafka.PolicyViolation, "somebody has changed mirror %s in the meantime: try again", t.topic.Name)
 	}
 	moves := next.GetGroup() != was.GetGroup()
@@ -391,7 +394,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 			m.Version++
 		}
 		if refilters && s.rules >= base.RecopyRules {
-			m.AgentLevel = filterLevel
+			m.AgentLevel, m.Listed = filterLevel, 0
 		}
 		if q.GetWidens() {
 			s.noteWider(t)

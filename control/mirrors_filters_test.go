@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -130,7 +131,7 @@ func TestI17ARefusedRowOfAnEarlierFilterIsErased(t *testing.T) {
 func TestI10TheFiltersOfEachOwnerHaveABudget(t *testing.T) {
 	b := newMirrorBed(t)
 	long := keeping("json", strings.Repeat("x", 16_000))
-	b.refused(b.filtered("huge", "carts", "acme", keeping("json", strings.Repeat("x", maxFilterBytes))), "more than 16 KiB")
+	b.refused(b.filtered("huge", "carts", "acme", keeping("json", strings.Repeat("x", mirroring.MaxFilterBytes))), "more than 16 KiB")
 	for i := range maxOwnerFilterBytes / proto.Size(long) {
 		b.ok(b.filtered(fmt.Sprint("copy-", i), "carts", "acme", long))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -76,7 +77,7 @@ func (s *State) MirrorStatus(r access.Rights, name string, now int64) *mirrorpb.
 	if m == nil || sight == seesNothing {
 		return nil
 	}
-	x := &mirrorpb.Status{Mirror: m, Topic: name, Share: t.topic.Share, Limited: sight == seesAsReader, PartitionCount: t.topic.Partitions, Older: s.olderOf(m, t)}
+	x := &mirrorpb.Status{Mirror: mirroring.Brief(m), Topic: name, Share: t.topic.Share, Limited: sight == seesAsReader, PartitionCount: t.topic.Partitions, Older: s.olderOf(m, t)}
 	if m.GetState() != stopped {
 		group := m.GetSettings().GetGroup()
 		x.Fault = cmp.Or(s.lackingGrant(group, &t.topic, source), s.tooOldToCopy(group, t, source))
@@ -156,7 +157,7 @@ func (h accessHost) MirrorsFrom(wanted func(share string) bool, visited func(int
 	for _, m := range base.Each(&h.s.mirrors.byID, "") {
 		if t := h.s.topics.byID[idOfMirror(m)]; t != nil {
 			for _, share := range base.Sorted(base.Those(h.s.sharesOf(t)[1:], wanted)) { // a chain may pass a share twice
-				x := &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share}
+				x := &mirrorpb.Status{Mirror: mirroring.Brief(m), Topic: t.topic.Name, Share: t.topic.Share}
 				if h.s.rules >= base.PartnerRules { // finished reviews are stored
 					x.Older = h.s.olderOf(m, t)
 				}

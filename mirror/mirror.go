@@ -3,20 +3,25 @@ package mirror
 import (
 	"context"
 	"fmt"
+	"iter"
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -46,6 +51,10 @@ type Deps struct {
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
 	// RegisterSchema gives a mirror a schema that its filter has derived from one that Schema has returned for a tag, and returns its id.
 	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (int32, error)
+	// SchemaHistory yields the fields of a source's schemas for values, oldest first. tag names one of them.
+	SchemaHistory func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) iter.Seq2[[]*schemapb.Field, error]
+	// Describe returns the id of a topic in this cluster, and the log starts and stable offsets of its partitions.
+	Describe func(ctx context.Context, name string) (*mirrorpb.SourceTopic, error)
 	// Poll sends a report to the control plane.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
 	// Owns reports whether this agent copies a partition of a source. kafka names the source's cluster, and is empty for this cluster.
@@ -71,6 +80,10 @@ type Runner struct {
 	clusters map[string]*remote.Cluster // the connections to Kafka sources, by name; open while Run runs
 	follower *follow.Follower
 	filters  *source.Filters
+	lists    lists
+	stars    stars
+	checker  *record.Checker // for samples
+	sampling *semaphore.Weighted
 	urgent   chan struct{} // holds a value if the next report to the control plane should be sent early
 }
 
@@ -80,6 +93,8 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 		return nil, fmt.Errorf("the limits of the role mirror must be positive: %+v", config)
 	}
 	r := &Runner{deps: deps, clusters: map[string]*remote.Cluster{}, urgent: make(chan struct{}, 1)}
+	r.lists, r.stars.searches = lists{}, map[topic.ID]*search{}
+	r.checker, r.sampling = record.NewChecker(int64(config.MaxInflated), 1), semaphore.NewWeighted(samplesAtOnce)
 	if r.filters, err = source.FiltersOf(deps.Sources); err != nil {
 		return nil, err
 	}
@@ -110,12 +125,15 @@ func (r *Runner) Run(ctx context.Context) error {
 		defer cluster.Close()
 		r.clusters[name] = cluster
 	}
-	asked := &questions{clusters: r.clusters, hurry: r.hurry, open: map[uint64]*mirrorpb.Answer{}}
+	asked := &questions{clusters: r.clusters, addFormats: r.addFormats, hurry: r.hurry, open: map[uint64]*mirrorpb.Answer{}}
 	defer asked.running.Wait()
 	defer r.follower.Wait()
 	followed := &followedSources{owns: func(name string) bool { return r.deps.Owns(name, topic.Partition{}) }, hurry: r.hurry}
 	followed.start(ctx, r.clusters)
 	defer followed.running.Wait()
+	var searching sync.WaitGroup
+	defer searching.Wait()
+	searching.Go(func() { r.stars.run(ctx, r) })
 	log := wire.NewRateLog(r.deps.Log, time.Minute)
 	for ctx.Err() == nil {
 		if err := r.poll(ctx, asked, followed); err != nil && ctx.Err() == nil {
@@ -133,7 +151,8 @@ func (r *Runner) poll(ctx context.Context, asked *questions, followed *followedS
 	if len(report.GetAnswers()) == 0 { // both may be large
 		report.Followed = followed.take()
 	}
-	report.SecretFingerprint = r.filters.Secret().Fingerprint()
+	report.SecretFingerprint, report.Lists = r.filters.Secret().Fingerprint(), r.lists.names()
+	r.stars.update(r.follower.Unlisted(), report)
 	// Use a short timeout: the report gives times as "so long ago", and these would be wrong if it reached the control plane late.
 	bounded, cancel := context.WithTimeout(ctx, mirroring.ReportLife/3)
 	defer cancel()
@@ -141,6 +160,7 @@ func (r *Runner) poll(ctx context.Context, asked *questions, followed *followedS
 	if err != nil {
 		return err
 	}
+	r.lists.fill(report, work)
 	r.follower.Apply(ctx, work)
 	followed.update(work)
 	asked.update(ctx, report.GetAnswers(), work.GetQuestions())

@@ -22,9 +22,10 @@ const (
 // questions holds people's queries about the topics and consumer groups of Kafka sources, which the control plane passes to this agent.
 // Each has its own goroutine, so a silent source doesn't delay the agent's reports to the control plane.
 type questions struct {
-	clusters map[string]*remote.Cluster
-	hurry    func()
-	running  sync.WaitGroup
+	clusters   map[string]*remote.Cluster
+	addFormats func(ctx context.Context, kafka string, topics []*mirrorpb.SourceTopic)
+	hurry      func()
+	running    sync.WaitGroup
 
 	mu   sync.Mutex
 	open map[uint64]*mirrorpb.Answer // the answers to people's queries about sources, by the query's number; nil: not answered yet
@@ -70,15 +71,22 @@ func (q *questions) update(ctx context.Context, delivered []*mirrorpb.Answer, as
 	}
 }
 
-func (q *questions) answer(ctx context.Context, question *mirrorpb.Question) (*mirrorpb.Answer, error) {
-	name := question.GetKafka()
-	if name == "" {
-		return &mirrorpb.Answer{}, nil
-	}
-	if q.clusters[name] == nil {
-		return nil, fmt.Errorf("the agent has no source %s: start it with --source %[1]s=FILE", name)
-	}
+func (q *questions) answer(ctx context.Context, question *mirrorpb.Question) (a *mirrorpb.Answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	return q.clusters[name].Answer(ctx, question)
+	switch name := question.GetKafka(); {
+	case name == "":
+		a = &mirrorpb.Answer{}
+		for _, topic := range question.GetTopics() {
+			a.Topics = append(a.Topics, &mirrorpb.SourceTopic{Name: topic})
+		}
+	case q.clusters[name] == nil:
+		err = fmt.Errorf("the agent has no source %s: start it with --source %[1]s=FILE", name)
+	default:
+		a, err = q.clusters[name].Answer(ctx, question)
+	}
+	if err == nil && question.GetFormats() {
+		q.addFormats(ctx, question.GetKafka(), a.GetTopics())
+	}
+	return a, err
 }

@@ -56,6 +56,18 @@ func (c *Client) ListMirrors(ctx context.Context, topic string) (*controlpb.List
 	}
 }
 
+// MirrorLists returns the lists of a mirror's filter with their values, if the caller sees its conditions.
+func (c *Client) MirrorLists(ctx context.Context, topic string) (lists []*mirrorpb.List, _ error) {
+	got, err := controlpb.NewMirrorsServiceClient(c.conn(always)).ListMirrors(ctx, &controlpb.ListMirrorsRequest{Topic: topic, Lists: true})
+	if err != nil {
+		return nil, fmt.Errorf("read the lists of mirror %s: %w", topic, err)
+	}
+	for _, x := range got.GetMirrors() {
+		lists = x.GetMirror().GetSettings().GetFilter().GetLists()
+	}
+	return lists, nil
+}
+
 // AskSource looks at a Kafka cluster through an agent of a group. The answer's fault becomes the error.
 func (c *Client) AskSource(ctx context.Context, group string, q *mirrorpb.Question) (*mirrorpb.Answer, error) {
 	got, err := controlpb.NewMirrorsServiceClient(c.conn(always)).AskSource(ctx, &controlpb.AskSourceRequest{Group: group, Question: q})

@@ -54,6 +54,7 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	var code int16
 	var reason string
 	if err := s.turn(ctx, true, func(st *control.State) {
+		fillLists(st, r)
 		if code, reason = st.CheckMirrorChange(c); code != 0 {
 			return
 		}
@@ -72,8 +73,11 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	}); err != nil || code != 0 {
 		return &controlpb.ChangeMirrorResponse{Error: int32(code), Reason: reason}, err
 	}
-	if now := s.clock(); !rights.Admin && !s.changesOf(rights, now).AllowN(now, 1) {
+	if now := s.clock(); !rights.Admin && !s.changesOf(rights, now).AllowN(now, weightOf(r)) {
 		return nil, fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, rights.Name, changesASecond)
+	}
+	if q := r.GetAlter(); q != nil {
+		q.Was = mirroring.WithoutValues(q.GetWas())
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{By: s.author(who), Op: &controlpb.Command_Mirrors{Mirrors: c}})
 	if err != nil {
@@ -137,6 +141,8 @@ func (s *mirrorsService) ListMirrors(ctx context.Context, r *controlpb.ListMirro
 		for x := range s.mirrorStatuses(st, rights, names, visited) {
 			if st.AddMirrorReaders(rights, x, visited); r.GetTopic() == "" {
 				x.Partitions = nil
+			} else if r.GetLists() && !x.GetLimited() {
+				x.Mirror = st.MirrorOf(topic.ID(x.GetMirror().GetTopicId()))
 			}
 			answer.Mirrors = append(answer.Mirrors, x)
 		}

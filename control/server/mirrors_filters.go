@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -58,9 +59,11 @@ var keyPart = filter.Part{Key: true}
 
 func parseFilter(f *mirrorpb.Filter, compacted bool) (*filter.Rules, error) {
 	rules, err := filter.Parse(f)
-	switch {
+	switch err = cmp.Or(err, filter.CheckLists(f)); {
 	case err != nil:
 		return nil, err
+	case filter.CoversHash(f):
+		return nil, filter.ErrCoversHash
 	case rules.Shows(keyPart) != registry.ShowsKey(f):
 		return nil, errors.New("keep: write the key as @key")
 	case rules.Hashes() && f.GetSecretFingerprint() == "":

@@ -55,13 +55,14 @@ func (s *mirrorsService) PollMirrors(ctx context.Context, r *controlpb.PollMirro
 	}); err != nil {
 		return nil, err
 	}
+	work.Lists = takeLists(work.GetAssignments(), report.GetLists())
 	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(&mirrorpb.Work{Assignments: work.GetAssignments(), Followed: work.GetFollowed()})
 	if err != nil {
 		return nil, fmt.Errorf("encode the mirrors of group %s: %w", who.Group, err)
 	}
 	digest := sha256.Sum256(encoded)
 	if work.Digest = digest[:]; bytes.Equal(work.GetDigest(), report.GetDigest()) {
-		work.Assignments, work.Followed = nil, nil
+		work.Assignments, work.Followed, work.Lists = nil, nil, nil
 	}
 	work.Questions = s.mirrors.Poll(who.Group, session, report, work.GetTime())
 	return &controlpb.PollMirrorsResponse{Work: work}, nil
@@ -74,6 +75,9 @@ func checkReport(r *mirrorpb.Report) error {
 	}
 	if partitions > mirroring.MaxPartitions || len(r.GetMirrors()) > mirroring.MaxOfGroup || len(r.GetSources()) > schema.MaxRegistries {
 		return fmt.Errorf("%w: a report may have %d partitions, %d mirrors and %d sources", errInvalid, mirroring.MaxPartitions, mirroring.MaxOfGroup, schema.MaxRegistries)
+	}
+	if len(r.GetLists()) > maxReportedLists {
+		return fmt.Errorf("%w: a report may name %d lists", errInvalid, maxReportedLists)
 	}
 	if !validFingerprint(r.GetSecretFingerprint()) {
 		return fmt.Errorf("%w: the fingerprint of a secret has %d hex digits", errInvalid, fingerprintDigits)
@@ -99,7 +103,9 @@ func (s *mirrorsService) logNews(ctx context.Context, group string, session uint
 	if err := s.readFor(ctx, func(st *control.State, visited func(int)) {
 		for _, p := range r.GetMirrors() {
 			news, fault := st.MirrorNews(session, p, s.node.Now())
-			if faults = append(faults, cmp.Or(p.GetFault(), fault)); news != nil {
+			if refusal := admitListed(st, news, visited); refusal != "" {
+				faults = append(faults, refusal)
+			} else if faults = append(faults, cmp.Or(p.GetFault(), fault)); news != nil {
 				c.Progress = append(c.Progress, news)
 			}
 			visited(10 + len(p.GetPartitions()))

@@ -183,7 +183,7 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 		x.FilterWarnings = append(x.FilterWarnings, "its earlier records may have zeros for the dropped fields, which look like data. "+
 			"Once all agents that copy it are upgraded, copy them again: isthmus mirror alter "+x.GetTopic()+" --history")
 	}
-	x.FilterWarnings = append(rules.SureLeaks(), x.FilterWarnings...)
+	x.FilterWarnings = slices.Concat(starWarnings(m, now), rules.SureLeaks(), x.FilterWarnings)
 }
 
 // lastUnreadable returns the position with the latest unreadable record, or nil.

@@ -39,6 +39,7 @@ type Condition struct {
 	Path     Path
 	operator string // in is stored as =
 	values   values // several only for in
+	list     string // the name of the values, if they are from a file
 }
 
 type operand struct {
@@ -97,6 +98,9 @@ func (c Condition) Operator() string { return c.operator }
 
 // Numeric reports whether the condition compares with a number.
 func (c Condition) Numeric() bool {
+	if c.list != "" { // reading all its values would be slow
+		return c.values.first.numeric
+	}
 	return slices.ContainsFunc(c.values.sorted, func(text string) bool { return parseOperand(text).numeric })
 }
 
@@ -112,6 +116,9 @@ func (c Condition) Unambiguous() error {
 	}
 	if slices.Contains(c.Path, "*") {
 		return fmt.Errorf("%s names several fields, and a condition is about one", c.Field)
+	}
+	if c.list != "" { // ReadList has checked the values
+		return nil
 	}
 	for _, text := range c.values.sorted {
 		if o := parseOperand(text); !o.quoted && ambiguous.MatchString(o.text) {
@@ -174,7 +181,10 @@ func (c *Condition) Judge(v Value) (holds, ok bool) {
 
 // Implies reports whether other, about the same field, holds whenever c does. It knows equal conditions, and shorter lists.
 func (c Condition) Implies(other Condition) bool {
-	return c.operator == other.operator && c.values.within(other.values)
+	if c.list != "" && c.list == other.list {
+		return true
+	}
+	return c.operator == other.operator && c.Complete() && c.values.within(other.values)
 }
 
 // InRangeOf reports whether both conditions set a bound on the same side, and that of other admits all numbers that c does.

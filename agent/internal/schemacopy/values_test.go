@@ -176,3 +176,16 @@ func TestAfterAnOutageTheRegistryMayLagForEveryID(t *testing.T) {
 		r.finds("orders", 2, soon, "none")
 	})
 }
+
+func TestTheVersionsOfASchemaComeOldestFirst(t *testing.T) {
+	withRig(t, func(r *rig) {
+		deleted := orders(3)
+		deleted.Deleted = true
+		r.Set(orders(5), fixed("salaries-value", 2), deleted, orders(1))
+		for id, want := range map[int32]string{5: "[1 3 5] <nil>", 2: "[] the registry lacks", 9: "[] the registry lacks"} {
+			if got := fmt.Sprintln(r.values.Versions(r.t.Context(), "orders", schema.Tag{ID: id})); !strings.HasPrefix(got, want) {
+				r.t.Errorf("with %d: %s", id, got)
+			}
+		}
+	})
+}

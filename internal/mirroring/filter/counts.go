@@ -2,7 +2,6 @@ package filter
 
 import (
 	"fmt"
-	"maps"
 	"math/bits"
 	"slices"
 	"strings"
@@ -32,8 +31,7 @@ const (
 	hashedPath                   // likewise
 	noOldRow                     // the reason OnlyKey
 	unproven                     // the reason Unproven
-	guessedHash                  // those in which a number is hashed because of a message with another name
-	bypassed                     // those in JSON that lack a hashed path, and may have its field under another name
+	unused                       // none. Version 0.6 has stored a count there
 	keptPath                     // those that have the path, or whose schema has it
 )
 
@@ -56,18 +54,13 @@ func (r *Rules) watchParts(f *mirrorpb.Filter) {
 			r.watch(watched{kind: hashedPath, text: text, path: p.Path})
 		}
 	}
-	hashes := r.watched[len(r.conditions):]
+	hashesField := len(r.watched) > len(r.conditions)
 	if f.GetEnvelope() != "" {
 		r.watch(watched{kind: noOldRow})
 		r.watch(watched{kind: unproven})
 	}
-	if r.guards && r.format == Registry {
-		r.watch(watched{kind: guessedHash})
-	}
-	for _, w := range hashes {
-		if r.exposes(w.path) {
-			r.watch(watched{kind: bypassed, text: w.text, path: w.path})
-		}
+	if hashesField && r.format == Registry && slices.ContainsFunc(f.GetKeep(), func(text string) bool { return strings.Contains(text, "*") }) {
+		r.watch(watched{kind: unused})
 	}
 	for _, text := range f.GetKeep() {
 		p, err := ParseSelected(text)
@@ -77,7 +70,7 @@ func (r *Rules) watchParts(f *mirrorpb.Filter) {
 	}
 }
 
-// watchValue notes what the value of a record that passes has. JSON has no schema that could tell a new name from a field that is left out.
+// watchValue notes what the value of a record that passes has.
 func (r *Reader) watchValue(rules *Rules, v *value) {
 	if rules.envelope != nil && r.row == nil {
 		return
@@ -93,8 +86,6 @@ func (r *Reader) watchValue(rules *Rules, v *value) {
 			has = r.hasKept(w, row, v)
 		case w.kind == hashedPath && v.schema == nil:
 			has = v.json.Has(r.below(row, w.path))
-		case w.kind == bypassed && v.schema == nil:
-			has = v.json.Bypasses(row, w.path, &rules.value)
 		default:
 			continue
 		}
@@ -135,10 +126,9 @@ func (r *Reader) hasKept(w watched, row field.Path, v *value) bool {
 // lapse is how many records in a row must lack a path that was common, before that is reported.
 const lapse = 100
 
-// Doubts says what the counts of a mirror's partitions reveal about its filter. A problem means that a field may pass unhashed.
+// Doubts says what the counts of a mirror's partitions reveal about its filter.
 func (r *Rules) Doubts(partitions []*mirrorpb.Counts) (problems, warnings []string) {
 	var unmatched []string
-	reported := map[string]bool{} // hashed paths
 	for i, w := range r.counted() {
 		var seen, since, longest int64
 		for _, c := range partitions {
@@ -150,18 +140,8 @@ func (r *Rules) Doubts(partitions []*mirrorpb.Counts) (problems, warnings []stri
 		case w.kind == inCondition && lapsed:
 			warnings = append(warnings, fmt.Sprintf("%s, the field of a condition, is missing in the newest records, which are withheld (%d so far)", w.text, since))
 		case w.kind == hashedPath && lapsed && seen == 0:
-			reported[w.text] = true
 			problems = append(problems, fmt.Sprintf("%s is to be hashed, but no record has had it (%d passed): check its spelling and letter case", w.text, since))
-		case w.kind == hashedPath && lapsed && r.exposes(w.path):
-			reported[w.text] = true
-			warnings = append(warnings, fmt.Sprintf("%s is missing in the newest records (%d so far): under another name, it passes with the * and is not hashed", w.text, since))
-		case w.kind == bypassed && seen > 0 && !reported[w.text]:
-			warnings = append(warnings, fmt.Sprintf("%s was missing in records that passed (%d so far): under another name, it passes with the * and is not hashed. %s",
-				w.text, seen, nameFields))
-		case w.kind == guessedHash && seen > 0:
-			warnings = append(warnings, "a Protobuf message may have been renamed, so the field numbers that were hashed in the earlier message are hashed in it too, "+
-				"or its records are withheld. "+nameFields)
-		case w.kind == keptPath && seen == 0 && since > 0:
+		case w.kind == keptPath && seen == 0 && since > 0 && !r.coversHash: // version 0.6 has other counts there
 			unmatched = append(unmatched, w.text)
 		}
 	}
@@ -171,25 +151,14 @@ func (r *Rules) Doubts(partitions []*mirrorpb.Counts) (problems, warnings []stri
 	return problems, append(warnings, r.Unwatched()...)
 }
 
-// Unwatched warns of the dangers that no count can reveal, because their positions are beyond the limit.
-func (r *Rules) Unwatched() (warnings []string) {
-	if r == nil {
+// Unwatched warns if the counts for an envelope are beyond the limit.
+func (r *Rules) Unwatched() []string {
+	if r == nil || r.envelope == nil || r.bits[unproven] != 0 {
 		return nil
 	}
-	lacks := func(kinds ...watchKind) bool {
-		return slices.ContainsFunc(r.watched[len(r.counted()):], func(w watched) bool { return slices.Contains(kinds, w.kind) })
-	}
-	full := fmt.Sprintf("the filter's conditions and hashes need more than its %d counts, so isthmus status ", mirroring.MaxWatched)
-	if lacks(bypassed, guessedHash) { // a hashed path beside a * has a position of the kind bypassed too, and that comes later
-		warnings = append(warnings, full+"may not notice that a hashed field passes with the * under another name. Use --keep-rest in place of the *")
-	}
-	if lacks(noOldRow, unproven) {
-		warnings = append(warnings, full+"forgets a withheld update or delete at the next unreadable record. Hash fewer fields: with --keep-rest, --drop removes the others")
-	}
-	return warnings
+	return []string{fmt.Sprintf("the filter's conditions and hashes need more than its %d counts, so isthmus status forgets a withheld update or "+
+		"delete at the next unreadable record. Hash fewer fields: with --keep-rest, --drop removes the others", mirroring.MaxWatched)}
 }
-
-const nameFields = "Replace the * by the fields to keep"
 
 // LostRows returns the problems that readers may keep a row. last has the reasons of recent unreadable records, and partitions the
 // counts of their partitions. A partition has only its last reason, so its counts tell of the earlier ones.
@@ -224,18 +193,6 @@ func (r *Rules) bitOf(reason field.Unreadable) uint64 {
 		return r.bits[unproven]
 	}
 	return 0
-}
-
-// exposes reports whether a hashed field would pass as it is under another name.
-func (r *Rules) exposes(hashed field.Path) bool { return r.value.At(hashed[:len(hashed)-1]).Rest }
-
-// Exposes reports whether any hashed field or header would pass as it is under another name.
-func (r *Rules) Exposes() bool {
-	if r == nil {
-		return false
-	}
-	hashesHeader := slices.ContainsFunc(slices.Collect(maps.Values(r.headers.Fields)), func(s *field.Selection) bool { return s.Action == field.Hash })
-	return (hashesHeader && r.headers.Rest) || slices.ContainsFunc(r.watched, func(w watched) bool { return w.kind == bypassed })
 }
 
 // outcome is what is counted for a record.

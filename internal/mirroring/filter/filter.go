@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"errors"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -23,6 +24,9 @@ type Filter struct {
 func New(rules *Rules, key []byte, compacted bool) (*Filter, error) {
 	if rules.Hashes() && len(key) == 0 {
 		return nil, errors.New("a hash needs a secret")
+	}
+	if slices.ContainsFunc(rules.conditions, func(c condition) bool { return !c.Complete() }) {
+		return nil, errors.New("the values of a list are missing")
 	}
 	if err := rules.SuitCompaction(); compacted && err != nil {
 		return nil, err

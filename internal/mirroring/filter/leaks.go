@@ -157,7 +157,9 @@ func removesNothing(text string) string {
 	return fmt.Sprintf("keep takes %s for the name of a field, so it removes nothing. To keep all but some fields, use --drop, or drop in a file", text)
 }
 
-func negative(name string) bool { return strings.IndexAny(name, "-!^~") == 0 }
+const negations = "-!^~"
+
+func negative(name string) bool { return strings.IndexAny(name, negations) == 0 }
 
 // Unnamed returns the fields of a schema that pass only because of a *, and that an earlier schema lacks.
 func (r *Rules) Unnamed(fields, earlier []*schemapb.Field) (paths []string) {

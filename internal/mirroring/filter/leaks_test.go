@@ -62,21 +62,6 @@ func (s source) doubts(t *testing.T, settings *mirrorpb.Filter, values ...string
 	return said
 }
 
-func TestARecordWithTheOldNameEndsNoWarning(t *testing.T) {
-	const old = `{"email":"a","c":{"phone":"1"}}`
-	for value, want := range map[string]string{
-		`{"address":"a","c":null}`:                          "[] [email was missing in records that passed (1 so far)",
-		`{"email":"a","c":{"tel":"1"}}`:                     "[] [c.phone was missing",
-		`{"email":"a","contact":{"phone":"1"}}`:             "[] [c.phone was missing",
-		`{"email":"a","c":[{"phone":"1"},{"tel":"2"}]}`:     "[] [c.phone was missing",
-		`{"email":null,"c":[{},{"tel":null}],"more":"yes"}`: "[] []",
-	} {
-		if got := source(nil).doubts(t, settingsOf("", "*", "email c.phone"), old, value, old); !strings.HasPrefix(got, want) {
-			t.Errorf("%s: %s, want %s", value, got, want)
-		}
-	}
-}
-
 func TestATypoInKeepIsNamed(t *testing.T) {
 	const keep, value = "id totl c.* tags.k @key @header.trace", `{"id":1,"total":30,"c":{"n":1},"tags":{"k":"v"}}`
 	for _, s := range []source{
@@ -167,8 +152,6 @@ func TestWhatNoCountCoversIsSaid(t *testing.T) {
 		hashes         int
 		want           string
 	}{
-		{"*", "", 32, ""},
-		{"*", "", 33, "Use --keep-rest"},
 		{numberedNames("k", 70), "", 70, ""},
 		{"id", filter.Debezium, 62, ""},
 		{"id", filter.Debezium, 63, "forgets a withheld update or delete"},

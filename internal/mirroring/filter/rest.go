@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -22,6 +23,8 @@ type Rest struct {
 	Have *mirrorpb.Filter
 	// Repeated means that Have may be the result of the same request. It then lacks the fields to drop, which is no sign of a typo.
 	Repeated bool
+	// Covering means that nobody has asked for the rest. Only the stars that cover a hashed path then stand for today's fields.
+	Covering bool
 }
 
 // WithStar returns the keep of a request for the rest, in which stars stand for today's fields. It adds a * if all is set, or if keep names
@@ -58,7 +61,25 @@ func (x Rest) limit(asked *mirrorpb.Filter) *mirrorpb.Filter {
 // NeedsLeaves reports whether Expand can't do without the source's fields.
 func (x Rest) NeedsLeaves(asked *mirrorpb.Filter) bool {
 	limit := x.limit(asked)
-	return slices.ContainsFunc(asked.GetKeep(), isStar) && (limit == nil || slices.ContainsFunc(limit.GetKeep(), isStar))
+	opens := func(text string) bool { return isStar(text) && !x.stays(text, asked) }
+	return slices.ContainsFunc(asked.GetKeep(), opens) && !CoversHash(limit) && (limit == nil || slices.ContainsFunc(limit.GetKeep(), opens))
+}
+
+// stays reports whether an entry of keep is a * that goes on including future fields.
+func (x Rest) stays(text string, asked *mirrorpb.Filter) bool {
+	return x.Covering && isStar(text) && slices.Contains(asked.GetKeep(), text) && !covers(text, asked.GetHash())
+}
+
+// unlisted answers a request with stars for a mirror whose own * an agent has yet to list. Today's fields may have a hashed one under
+// another name.
+func (x Rest) unlisted(asked *mirrorpb.Filter) (*mirrorpb.Filter, []string, error) {
+	same := func(a, b []string) bool {
+		return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+	}
+	if x.Covering && same(asked.GetKeep(), x.Have.GetKeep()) && same(asked.GetHash(), x.Have.GetHash()) {
+		return asked, nil, nil
+	}
+	return nil, nil, errors.New("the mirror's * covers a hash, and becomes a list of fields once the cluster is upgraded: wait for that, or name the fields with keep")
 }
 
 // expansion is one run of Expand.
@@ -74,21 +95,16 @@ type expansion struct {
 // Expand returns a filter in which today's fields have replaced the stars of keep, and nothing that is dropped passes. The notes say what
 // the owner might not expect.
 func (x Rest) Expand(asked *mirrorpb.Filter, leaves []Leaf) (_ *mirrorpb.Filter, notes []string, err error) {
+	if CoversHash(x.limit(asked)) && (CoversHash(asked) || slices.ContainsFunc(asked.GetKeep(), isStar)) {
+		return x.unlisted(asked)
+	}
 	for _, text := range exclusionsIn(asked.GetKeep()) {
 		if !slices.Contains(x.Have.GetKeep(), text) {
 			return nil, nil, errors.New(removesNothing(text))
 		}
 	}
 	e := &expansion{Rest: x, asked: asked}
-	for _, l := range leaves {
-		if asked.GetEnvelope() != "" {
-			_, l.Path = cutRow(l.Path)
-		}
-		if len(withoutStar(l.Path)) > 0 {
-			e.leaves = append(e.leaves, l)
-		}
-	}
-	if len(e.leaves) == 0 && x.NeedsLeaves(asked) {
+	if e.setLeaves(leaves); len(e.leaves) == 0 && x.NeedsLeaves(asked) {
 		return nil, nil, errors.New("the source shows no fields of such records, so there is no rest to keep: name the fields with keep")
 	}
 	out := proto.CloneOf(asked)
@@ -104,9 +120,7 @@ func (x Rest) Expand(asked *mirrorpb.Filter, leaves []Leaf) (_ *mirrorpb.Filter,
 	}
 	out.Hash = slices.DeleteFunc(out.Hash, func(text string) bool { return e.removes(pathOf(text)) })
 	for _, text := range out.GetHash() {
-		if path := pathOf(text); len(path) > 0 {
-			e.removed = append(e.removed, path)
-		}
+		e.remove(pathOf(text))
 	}
 	if notes, err = e.checkNames(slices.Concat(x.Drop, out.GetHash())); err != nil {
 		return nil, nil, err
@@ -117,8 +131,28 @@ func (x Rest) Expand(asked *mirrorpb.Filter, leaves []Leaf) (_ *mirrorpb.Filter,
 	if out.Keep = e.keep; len(out.GetKeep())+len(out.GetHash()) == 0 { // such a filter would let whole records pass
 		return nil, nil, errors.New("drop: no field is left to keep")
 	}
+	if CoversHash(out) { // no schema lists headers
+		return nil, nil, errors.New("keep: @header.* would pass a hashed header in the clear under another name: name the headers to keep")
+	}
 	more, err := e.review()
 	return Normalize(out), append(notes, more...), err
+}
+
+func (e *expansion) setLeaves(leaves []Leaf) {
+	for _, l := range leaves {
+		if e.asked.GetEnvelope() != "" {
+			_, l.Path = cutRow(l.Path)
+		}
+		if len(withoutStar(l.Path)) > 0 {
+			e.leaves = append(e.leaves, l)
+		}
+	}
+}
+
+func (e *expansion) remove(path field.Path) {
+	if len(path) > 0 {
+		e.removed = append(e.removed, path)
+	}
 }
 
 func (e *expansion) removes(path field.Path) bool {
@@ -144,10 +178,7 @@ func (e *expansion) checkNames(texts []string) (notes []string, _ error) {
 	settled := e.Repeated && e.limit(e.asked) != nil && !slices.Contains(e.Have.GetKeep(), "*")
 	for _, text := range texts {
 		path := withoutStar(pathOf(text))
-		exists := func(l Leaf) bool {
-			return within(l.Path, path) || ((l.Open || endsInStar(l.Path)) && within(path, withoutStar(l.Path)))
-		}
-		if len(path) == 0 || slices.ContainsFunc(known, exists) {
+		if len(path) == 0 || hasLeaf(known, path) {
 			continue
 		}
 		near := units.Nearest(path.String(), names)
@@ -159,6 +190,13 @@ func (e *expansion) checkNames(texts []string) (notes []string, _ error) {
 		}
 	}
 	return notes, nil
+}
+
+// hasLeaf reports whether a field is a leaf, has one inside it, or may be inside one.
+func hasLeaf(leaves []Leaf, path field.Path) bool {
+	return slices.ContainsFunc(leaves, func(l Leaf) bool {
+		return within(l.Path, path) || ((l.Open || endsInStar(l.Path)) && within(path, withoutStar(l.Path)))
+	})
 }
 
 // lastPartsResemble tells a typo from a neighbour, which a long common parent makes look near.
@@ -182,8 +220,17 @@ func (e *expansion) list() error {
 	}
 	candidates = append(candidates, e.leaves...)
 	for _, text := range e.asked.GetKeep() {
+		if e.stays(text, e.asked) {
+			candidates = slices.DeleteFunc(candidates, func(l Leaf) bool { return within(l.Path, withoutStar(pathOf(text))) })
+		}
+	}
+	for _, text := range e.asked.GetKeep() {
 		path := pathOf(text)
-		if !endsInStar(path) {
+		if len(path) == 0 && covers(text, e.asked.GetHash()) && e.Repeated && limit != nil { // an agent may have listed the headers
+			e.keep = append(e.keep, slices.DeleteFunc(slices.Clone(limit.GetKeep()), func(text string) bool { return !strings.HasPrefix(text, headerPrefix) })...)
+			continue
+		}
+		if !endsInStar(path) || e.stays(text, e.asked) {
 			if !e.removes(path) && !slices.Contains(mistaken, text) {
 				e.keep = append(e.keep, text)
 			}
@@ -211,13 +258,18 @@ func (e *expansion) add(l Leaf, allowed bool) {
 	if !slices.Equal(pathOf(text), l.Path) || len(exclusionsIn([]string{text})) > 0 {
 		text = "." + text
 	}
-	plain := slices.Equal(pathOf(text), l.Path) && !strings.ContainsAny(name.String(), ",*") && printable.Line(text) == text && strings.TrimSpace(text) == text
+	plain := slices.Equal(pathOf(text), l.Path) && isPlain(name.String())
 	holdsRemoved := slices.ContainsFunc(e.removed, func(removed field.Path) bool { return within(removed, name) })
 	if allowed && plain && !l.Open && !holdsRemoved {
 		e.keep = append(e.keep, text)
 	} else {
 		e.left = append(e.left, name.String())
 	}
+}
+
+// isPlain reports whether a name can be written in a list of paths.
+func isPlain(name string) bool {
+	return !strings.ContainsAny(name, ",*") && printable.Line(name) == name && strings.TrimSpace(name) == name && utf8.ValidString(name)
 }
 
 // review looks for fields that pass and resemble one that is dropped, and names those that are left out.

@@ -66,7 +66,7 @@ type Rules struct {
 	headers    field.Selection
 	key        *field.Selection
 	hashes     bool
-	guards     bool // a hashed field may pass as it is under another name
+	coversHash bool // see CoversHash
 	watched    []watched
 	bits       [keptPath + 1]uint64 // of watched, by kind
 	exclusions []string             // entries of keep that were probably meant to remove a field
@@ -84,6 +84,7 @@ func Normalize(typed *mirrorpb.Filter) *mirrorpb.Filter {
 		return out
 	}
 	f := &mirrorpb.Filter{Format: strings.ToLower(strings.TrimSpace(typed.GetFormat())), Where: clean(typed.GetWhere()), Keep: clean(typed.GetKeep()), Hash: clean(typed.GetHash())}
+	FillLists(f, typed.GetLists())
 	if f.Envelope = strings.ToLower(strings.TrimSpace(typed.GetEnvelope())); f.GetEnvelope() == NoEnvelope {
 		f.Envelope = ""
 	}
@@ -128,7 +129,7 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 		return nil, errors.New("filter: it needs where, keep or hash")
 	}
 	for _, text := range f.GetWhere() {
-		if err := r.addCondition(text); err != nil {
+		if err := r.addCondition(text, f.GetLists()); err != nil {
 			return nil, fmt.Errorf("where: %w", err)
 		}
 	}
@@ -143,11 +144,7 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 			return nil, fmt.Errorf("hash: %w", err)
 		}
 	}
-	hashesField := slices.ContainsFunc(f.GetHash(), func(text string) bool {
-		p, err := ParseSelected(text)
-		return err == nil && len(p.Path) > 0
-	})
-	r.guards = hashesField && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.Contains(path, "*") })
+	r.coversHash = CoversHash(f)
 	r.watchParts(f)
 	r.exclusions = exclusionsIn(f.GetKeep())
 	if f.GetEnvelope() != "" {
@@ -155,15 +152,15 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 			return nil, err
 		}
 	}
-	if r.format == "" && r.readsValues() {
+	if r.format == "" && r.ReadsValues() {
 		return nil, ErrNoFormat
 	}
 	return r, nil
 }
 
-func (r *Rules) addCondition(text string) (err error) {
+func (r *Rules) addCondition(text string, lists []*mirrorpb.List) (err error) {
 	c := condition{text: text}
-	if c.Condition, err = field.ParseCondition(text); err != nil {
+	if c.Condition, err = ParseCondition(text, lists...); err != nil {
 		return err
 	}
 	if c.about, err = parsePart(c.Field); err != nil {
@@ -219,8 +216,9 @@ func (r *Rules) addPart(text string, action field.Action) error {
 	return nil
 }
 
-func (r *Rules) readsValues() bool {
-	return r.selects || slices.ContainsFunc(r.conditions, condition.onValue)
+// ReadsValues reports whether the rules need their format.
+func (r *Rules) ReadsValues() bool {
+	return r != nil && (r.selects || slices.ContainsFunc(r.conditions, condition.onValue))
 }
 
 // Whole reports whether the records that pass are unchanged.
@@ -323,7 +321,7 @@ func (r *Rules) within(limit *Rules, conditionsTell bool) error {
 		return errors.New("it has no filter")
 	case r.format != limit.format && limit.format != "":
 		return fmt.Errorf("its format is not %s", limit.format)
-	case (r.envelope == nil) != (limit.envelope == nil) && limit.readsValues():
+	case (r.envelope == nil) != (limit.envelope == nil) && limit.ReadsValues():
 		return errors.New("it has another envelope, so its paths name other fields")
 	case limit.NeedsProof() && r.envelope.full:
 		return errors.New("it believes that the database logs whole old rows. If the database doesn't, readers get the keys of other rows")

@@ -26,11 +26,8 @@ func (r *Rules) Suit(fields []*schemapb.Field, typed bool, earlier *Rules) (warn
 		return nil, nil
 	}
 	for _, w := range r.watched {
-		exposed := w.kind == hashedPath && r.exposes(w.path)
-		same := func(had watched) bool {
-			return had.text == w.text && had.kind == w.kind && had.numeric == w.numeric && (!exposed || earlier.exposes(w.path))
-		}
-		if len(w.path) == 0 || w.kind == bypassed || (earlier != nil && slices.ContainsFunc(earlier.watched, same)) {
+		same := func(had watched) bool { return had.text == w.text && had.kind == w.kind && had.numeric == w.numeric }
+		if len(w.path) == 0 || (earlier != nil && slices.ContainsFunc(earlier.watched, same)) {
 			continue
 		}
 		path := w.path
@@ -39,10 +36,6 @@ func (r *Rules) Suit(fields []*schemapb.Field, typed bool, earlier *Rules) (warn
 		}
 		types, lacks, near := lookUp(fields, path)
 		switch {
-		case lacks && exposed && near != "":
-			faults = errors.Join(faults, fmt.Errorf("hash: the source's schema has no field %s, so the * would let %s pass as it is: check the spelling", w.text, near))
-		case lacks && exposed:
-			warnings = append(warnings, fmt.Sprintf("the source's newest schema has no field %s to hash: in Avro and Protobuf, such records are withheld", w.text))
 		case lacks && w.kind == keptPath && typed:
 			warnings = append(warnings, fmt.Sprintf("the source's newest schema has no field %s to keep: %s. Readers get a zero or nothing for a field that isn't kept",
 				w.text, checkSpelling(near)))

@@ -37,6 +37,8 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 		return nil, err
 	}
 	switch has := own.Secret().Fingerprint(); {
+	case filter.CoversHash(settings):
+		return nil, errStar
 	case !rules.Hashes():
 	case has == "":
 		return nil, errors.New("the filter hashes, and the agent has no secret: add the section filters to a file of its --source")

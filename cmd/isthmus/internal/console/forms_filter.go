@@ -63,7 +63,7 @@ func (v *visit) offerFilter(f *form, topic string, reloads bool) bool {
 			}
 		}
 	}
-	if p.asksForRest() {
+	if p.asksForRest() || rules.CoversHash(p.chosen()) {
 		p.fault = p.expand(t)
 	}
 	if f.Planned {
@@ -82,7 +82,8 @@ func (v *visit) offerFilter(f *form, topic string, reloads bool) bool {
 
 func (p *filterForm) asksForRest() bool { return p.Rest || p.Drop != "" }
 
-// expand turns a request for the rest into ticks and names. The person then confirms a list, and the command has just that list.
+// expand turns a request for the rest, or a * that covers a hash, into ticks and names. The person then confirms a list, and the command
+// has just that list.
 func (p *filterForm) expand(t *controlpb.TopicSchemas) error {
 	if p.Whole {
 		return errors.New("choose either fields or “Keep whole records”")
@@ -91,7 +92,10 @@ func (p *filterForm) expand(t *controlpb.TopicSchemas) error {
 	if err != nil {
 		return err
 	}
-	rest, asked := rules.Rest{Drop: split([]string{p.Drop}, ",")}, &mirrorpb.Filter{Envelope: p.Envelope, Keep: rules.WithStar(p.keep, p.Rest), Hash: p.hash}
+	rest, asked := rules.Rest{Drop: split([]string{p.Drop}, ","), Covering: !p.asksForRest()}, &mirrorpb.Filter{Envelope: p.Envelope, Keep: p.keep, Hash: p.hash}
+	if !rest.Covering {
+		asked.Keep = rules.WithStar(p.keep, p.Rest)
+	}
 	if len(leaves) == 0 && rest.NeedsLeaves(asked) {
 		return errors.New("the topic has no schema, and the console reads no records: name the fields to keep, or run the command below in a terminal")
 	}

@@ -122,6 +122,22 @@ func TestTheRestBecomesTicksBeforeItIsConfirmed(t *testing.T) {
 	}
 }
 
+func TestAStarThatCoversAHashBecomesTicks(t *testing.T) {
+	s := siteWith(t, orders)
+	if _, body := s.confirmed(filtering[0] + "&keep=customer.*&hash=customer.email"); !strings.Contains(body, "Kept: customer.id<") {
+		t.Errorf("the form shows no list:\n%s", body)
+	}
+}
+
+func TestAFormReadsNoFile(t *testing.T) {
+	s := siteWith(t, orders)
+	for _, form := range filtering {
+		if _, body := s.post("admin", form+"&keep=id&where=id+in+file+/etc/passwd"); !strings.Contains(body, "only the command line") || len(s.ran) > 0 {
+			t.Errorf("%.12s ran %q, or doesn't refuse", form, s.ran)
+		}
+	}
+}
+
 func TestAnUnfinishedFilterRunsNothing(t *testing.T) {
 	s := siteWith(t, orders)
 	for choice, want := range map[string]string{

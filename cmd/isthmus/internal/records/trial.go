@@ -94,17 +94,34 @@ func (s Shown) String() string {
 
 // Run reads the records and tries the filter.
 func (t Trial) Run(ctx context.Context) (tried Tried, err error) {
-	if err := t.checkCluster(ctx); err != nil {
-		return tried, err
-	}
 	tried = Tried{Records: []TriedRecord{}, Unmatched: []Unmatched{}}
+	err = t.read(ctx, func(d *decoder, newest []printout) error { return t.try(ctx, d, newest, &tried) })
+	return tried, err
+}
+
+// Formats counts how the records' values are written. It needs no filter.
+func (t Trial) Formats(ctx context.Context) (counts *mirrorpb.Formats, err error) {
+	t.Notes = io.Discard
+	err = t.read(ctx, func(_ *decoder, newest []printout) error {
+		counts = &mirrorpb.Formats{}
+		for _, line := range newest {
+			filter.CountFormat(counts, contentOf(line.record))
+		}
+		return nil
+	})
+	return counts, err
+}
+
+func (t Trial) read(ctx context.Context, sample func(*decoder, []printout) error) error {
+	if err := t.checkCluster(ctx); err != nil {
+		return err
+	}
 	c := Consume{
 		Brokers: t.Brokers, Topics: []string{t.Source.GetTopic()}, Last: t.Last, Raw: true, Layout: Layout{Format: "text"}, Notes: t.Notes,
 		From: Position{Timed: true, Timestamp: Earliest}, Until: Position{Timed: true, Timestamp: Latest},
-		sample: func(d *decoder, newest []printout) error { return t.try(ctx, d, newest, &tried) },
+		sample: sample,
 	}
-	err = c.Run(ctx, io.Discard)
-	return tried, err
+	return c.Run(ctx, io.Discard)
 }
 
 // Values returns the values that have passed, as JSON where they have schemas.

@@ -50,31 +50,6 @@ func (d *Document) has(at int, path field.Path) bool {
 	return false
 }
 
-// Bypasses reports whether an object on a hashed path lacks the path's next name, and has another field that passes with a *. That field may
-// be the hashed one under a new name. The path and the selection begin at the object that from leads to.
-func (d *Document) Bypasses(from, hashed field.Path, s *field.Selection) bool {
-	at := d.locate(from)
-	return at >= 0 && d.bypasses(at, hashed, s)
-}
-
-func (d *Document) bypasses(at int, hashed field.Path, s *field.Selection) (other bool) {
-	if len(hashed) == 0 {
-		return false
-	}
-	list := d.raw(at)[0] == '['
-	for i := at + 1; i < int(d.nodes[at].after); i = int(d.nodes[i].after) {
-		switch {
-		case list:
-			other = other || d.bypasses(i, hashed, s)
-		case string(d.name(i)) == hashed[0]:
-			return d.bypasses(i, hashed[1:], s.Of(hashed[0]))
-		default:
-			other = other || (s.Rest && s.Fields[string(d.name(i))] == nil && d.raw(i)[0] != 'n')
-		}
-	}
-	return other
-}
-
 // Leaves yields the path of each value that has no other inside it, and its text. A path goes through lists by itself, and
 // is valid until the next one.
 func (d *Document) Leaves(yield func(path field.Path, text []byte) bool) { d.leaves(0, nil, yield) }

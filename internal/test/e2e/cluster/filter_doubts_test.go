@@ -46,7 +46,7 @@ func TestStatusSaysWhatAFilterMisses(t *testing.T) {
 	d.runs("status", "may be out of date")
 
 	// The counts are those of the present filter.
-	d.runs("mirror alter m --remove-filter --keep * --hash emial --yes")
+	d.runs("mirror alter m --remove-filter --keep email --hash emial --yes")
 	if said := d.runs("mirror describe m", "not counted yet"); strings.Contains(said, "deletions") {
 		t.Error(said)
 	}
@@ -103,12 +103,12 @@ func TestAFilterIsComparedWithItsSourcesSchema(t *testing.T) {
 	d.saves("v1.proto", `syntax = "proto3"; message U { int32 id = 1; string email = 2; }`)
 	d.runs("schema add users v1.proto")
 	const create = "mirror create --from users --share out --wait 0 "
-	d.types("", create+"--keep * --hash emial", 2, "no field emial", "would let email pass")
+	d.types("", create+"--keep * --hash emial", 2, "no field emial", "whether you meant email")
 	d.types("", create+"--hash id", 2, "id has the type int32")
 	d.types("", create+"--keep * --hash email phone", 2, `"phone" follows --hash`, "--hash email,phone")
 	d.types("", "grant create --group g --access read --topic users --keep * --hash=email phone", 2, `"phone" follows --hash`)
 	d.runs(create+"--keep id copy", `warning: "copy" follows --keep`)
 	d.runs(create + "m --keep * --hash email")
-	d.saves("typo.yaml", strings.ReplaceAll(d.runs("export"), "email", "emial"))
+	d.saves("typo.yaml", strings.NewReplacer("email", "emial", "keep: [id]", "keep: ['*']").Replace(d.runs("export")))
 	d.types("", "apply -f typo.yaml --widen-filters --yes", 1, "no field emial")
 }

@@ -2,11 +2,15 @@ package clusterfile
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // Filter says what a mirror gets of its source.
@@ -14,8 +18,9 @@ type Filter struct {
 	Place
 	Format            string   `yaml:"format" doc:"How values are written: json, or registry for Avro, Protobuf or JSON with the id of a schema."`
 	Envelope          string   `yaml:"envelope" doc:"debezium: values are changes of rows, and paths name columns. A row that leaves the conditions is deleted. debezium-full: and the table has REPLICA IDENTITY FULL."`
-	Where             []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
-	Keep              []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped. '*' includes future fields."`
+	Where             []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme, 'region in eu,uk' or 'id in file ids.txt'. That file is beside this one or below it, and has one value in each line."`
+	Lists             Lists    `yaml:"lists" doc:"The values of the lists that where names, as export writes them in place of a file."`
+	Keep              []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped. '*' includes future fields, unless it covers a hashed one."`
 	Hash              []string `yaml:"hash" empty:"opens" doc:"The parts that pass as keyed hashes."`
 	Drop              []string `yaml:"drop" empty:"opens" doc:"Fields that don't pass, while the others of the source's schema do. A mirror that exists gains no field this way."`
 	KeepRest          bool     `yaml:"keep_rest" doc:"The fields of the source's schema pass, apart from those in hash and drop. A mirror that exists gains no field this way."`
@@ -24,7 +29,10 @@ type Filter struct {
 
 func (f *Filter) tidy() error {
 	f.Keep, f.Hash, f.Drop = splitItems(f.Keep...), splitItems(f.Hash...), splitItems(f.Drop...)
-	if f.AsksForRest() {
+	if err := f.readFiles(); err != nil {
+		return f.Fault("where", err)
+	}
+	if f.Rest() {
 		f.Keep = filter.WithStar(f.Keep, f.KeepRest)
 	}
 	tidy := filter.Normalize(f.Proto())
@@ -44,8 +52,49 @@ func (f *Filter) tidy() error {
 	return f.Fault(name, errors.New(why))
 }
 
-// AsksForRest reports whether the stars in Keep have yet to be replaced by the source's fields. It is false for nil.
-func (f *Filter) AsksForRest() bool { return f != nil && (f.KeepRest || len(f.Drop) > 0) }
+// Lists are the values of lists, by their names.
+type Lists map[string]block
+
+// ListsOf converts the lists that have their values.
+func ListsOf(all []*mirrorpb.List) (lists Lists) {
+	for _, l := range all {
+		if l.GetValues() == "" {
+			continue
+		}
+		if lists == nil {
+			lists = Lists{}
+		}
+		lists[l.GetName()] = block(l.GetValues())
+	}
+	return lists
+}
+
+func (l Lists) proto() (all []*mirrorpb.List) {
+	for name, values := range l {
+		all = append(all, &mirrorpb.List{Name: name, Values: strings.TrimSpace(string(values))})
+	}
+	return all
+}
+
+// readFiles stays in the folder of the YAML file, or a pull request could have a pipeline store its own keys as a list.
+func (f *Filter) readFiles() error {
+	where, lists, err := filter.ReadFiles(f.Where, func(path string) ([]byte, error) {
+		file, err := os.OpenInRoot(filepath.Dir(f.Source.Path), strings.ReplaceAll(path, `\`, "/"))
+		if err != nil {
+			return nil, fmt.Errorf("a file of values must be beside this file or below it: %w", err)
+		}
+		defer file.Close()
+		return userfile.ReadFrom(path, file, filter.MaxListFile)
+	})
+	f.Where, f.Lists = where, ListsOf(append(lists, f.Lists.proto()...))
+	return err
+}
+
+// Rest reports whether the filter asks for the source's other fields. It is false for nil.
+func (f *Filter) Rest() bool { return f != nil && (f.KeepRest || len(f.Drop) > 0) }
+
+// NeedsFields reports whether stars in Keep have yet to be replaced by the source's fields.
+func (f *Filter) NeedsFields() bool { return f.Rest() || filter.CoversHash(f.Proto()) }
 
 // splitItems splits at commas, as flags do. Taken for one path, 'email, phone' would hash nothing.
 func splitItems(lists ...string) (items []string) {
@@ -62,12 +111,18 @@ func (f *Filter) Proto() *mirrorpb.Filter {
 	if f == nil {
 		return nil
 	}
-	return &mirrorpb.Filter{Format: f.Format, Envelope: f.Envelope, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint}
+	return &mirrorpb.Filter{
+		Format: f.Format, Envelope: f.Envelope, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint,
+		Lists: filter.NamedLists(f.Where, f.Lists.proto()...),
+	}
 }
 
 func filterOf(f *mirrorpb.Filter) *Filter {
 	if f == nil {
 		return nil
 	}
-	return &Filter{Format: f.GetFormat(), Envelope: f.GetEnvelope(), Where: f.GetWhere(), Keep: f.GetKeep(), Hash: f.GetHash(), SecretFingerprint: f.GetSecretFingerprint()}
+	return &Filter{
+		Format: f.GetFormat(), Envelope: f.GetEnvelope(), Where: f.GetWhere(), Keep: f.GetKeep(), Hash: f.GetHash(), SecretFingerprint: f.GetSecretFingerprint(),
+		Lists: ListsOf(f.GetLists()),
+	}
 }

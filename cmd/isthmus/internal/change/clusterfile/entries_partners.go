@@ -83,12 +83,13 @@ type PartnerTopic struct {
 	Access      []string `yaml:"access" enum:"read write table fetch produce" empty:"opens" doc:"What the partner may do: one or more. With a mirror, table means the mirror's table. Default: read."`
 	Create      bool     `yaml:"create" doc:"The partner may create the topics that it may write."`
 	Until       *End     `yaml:"until" doc:"The expiry for this topic. Default: the partner's."`
-	Where       []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
+	Where       []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme, 'region in eu,uk' or 'id in file ids.txt'. That file is beside this one or below it, and has one value in each line."`
+	Lists       Lists    `yaml:"lists" doc:"The values of the lists that where names, as export writes them in place of a file."`
 	Keep        []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped."`
 	Hash        []string `yaml:"hash" empty:"opens" doc:"The parts that pass as keyed hashes."`
 	Drop        []string `yaml:"drop" empty:"opens" doc:"Fields that don't pass, while the others of the topic's schema do. A partner who has the topic gains no field this way."`
 	KeepRest    bool     `yaml:"keep_rest" doc:"The fields of the topic's schema pass, apart from those in hash and drop."`
-	Format      string   `yaml:"format" doc:"How values are written: json or registry. Default: registry if the topic has schemas."`
+	Format      string   `yaml:"format" doc:"How values are written: json or registry. Default: that of the topic's records."`
 	Envelope    string   `yaml:"envelope" doc:"debezium or debezium-full: values are changes of rows, and paths name columns."`
 	Mirror      *bool    `yaml:"mirror" doc:"The partner gets a copy, and nothing else of the topic's share. A filter, start and mirror_group imply it."`
 	MirrorGroup string   `yaml:"mirror_group" doc:"The group whose agents make that copy. Default: the only one with the role mirror."`
@@ -106,6 +107,7 @@ func (t *PartnerTopic) tidy() error {
 	if len(t.Where)+len(t.Keep)+len(t.Hash)+len(t.Drop)+len(t.Format)+len(t.Envelope) > 0 || t.KeepRest {
 		t.Filter = &Filter{
 			Place: t.Place, Format: cmp.Or(t.Format, filter.JSON), Envelope: t.Envelope, Where: t.Where, Keep: t.Keep, Hash: t.Hash, Drop: t.Drop, KeepRest: t.KeepRest,
+			Lists: t.Lists,
 		}
 		if err := t.Filter.tidy(); err != nil {
 			return err

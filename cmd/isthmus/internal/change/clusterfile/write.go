@@ -124,7 +124,9 @@ func Values(entry any) map[string]string {
 			return
 		}
 		for pair := range slices.Chunk(n.Content, 2) {
-			add(joinPath(path, pair[0].Value), pair[1])
+			if pair[0].Value != "lists" || pair[1].Kind != yaml.MappingNode { // a filter's conditions have their names, which follow from the values
+				add(joinPath(path, pair[0].Value), pair[1])
+			}
 		}
 	}
 	add("", nodeOf(reflect.ValueOf(entry)))

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -111,14 +109,6 @@ func (c *CopyFlags) Check(ctx context.Context, o *cli.Operator, s *mirrorpb.Stat
 	return c.filter.CheckSame(ctx, o, s, "remove the grant")
 }
 
-// reachable reports whether it is worth trying to read records. Nobody may have named brokers, and the console must not use its own.
 func (c *CopyFlags) reachable(ctx context.Context) bool {
-	if c == nil || cli.ConsoleClient(ctx) != nil || c.brokers.Validate() != nil {
-		return false
-	}
-	if c.flags.Changed("brokers") {
-		return true
-	}
-	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", c.brokers.Addresses[0])
-	return err == nil && conn.Close() == nil
+	return c != nil && mirrors.Reachable(ctx, c.flags, c.brokers)
 }

@@ -20,6 +20,7 @@ type Refilter struct {
 	Remove    bool // the flags don't start from the mirror's filter
 	NewSecret bool
 	DryRun    bool
+	OfSource  bool // the mirrors are all those of a source, so some may lack a field to drop
 }
 
 // Asked reports whether the user wants another filter.
@@ -29,6 +30,9 @@ func (r Refilter) Asked() bool { return r.Flags.Given() || r.Remove || r.NewSecr
 func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, changes []*controlpb.AlterMirror, r Refilter) (*Plan, error) {
 	c, err := Look(ctx, o)
 	if err != nil {
+		return nil, err
+	}
+	if err := r.Flags.checkDropped(all); r.OfSource && err != nil {
 		return nil, err
 	}
 	p := &Plan{}
@@ -58,6 +62,9 @@ func (c *Cluster) mayAlter(s *mirrorpb.Status, m planned) error {
 
 func (p *Plan) planRefilter(ctx context.Context, o *cli.Operator, c *Cluster, m planned, change *controlpb.AlterMirror, r Refilter) (err error) {
 	was, next := change.GetWas().GetFilter(), change.GetSettings()
+	if err := ReadLists(ctx, o.Client, m.GetTopic(), was); err != nil {
+		return err
+	}
 	from := was
 	if r.Remove {
 		from = nil
@@ -65,8 +72,9 @@ func (p *Plan) planRefilter(ctx context.Context, o *cli.Operator, c *Cluster, m 
 	if next.Filter, err = r.Flags.Over(from); err != nil {
 		return err
 	}
+	filter.FillLists(next.GetFilter(), was.GetLists())
 	source := c.mirrors[m.GetTopic()].GetMirror().GetSource()
-	if next.Filter, err = p.expand(ctx, o, r.Flags, m.origin(source), filter.Rest{Have: from}, next.GetFilter()); err != nil {
+	if next.Filter, err = p.expand(ctx, o, c, r.Flags, m.origin(source), filter.Rest{Have: from, Repeated: r.OfSource}, next.GetFilter()); err != nil {
 		return err
 	}
 	if SameFilter(was, next.GetFilter()) { // another order is no change

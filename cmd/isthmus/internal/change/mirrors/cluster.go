@@ -22,6 +22,7 @@ type Cluster struct {
 	shareOf map[string]string // by topic
 	topics  map[string]topic.Topic
 	mirrors map[string]*mirrorpb.Status
+	formats *formats
 }
 
 // Look reads what a plan for mirrors needs, and further parts.
@@ -40,6 +41,7 @@ func From(ctx context.Context, r reading.Cluster, further ...reading.Part) (*Clu
 		return nil, err
 	}
 	c := &Cluster{Cluster: r, shareOf: map[string]string{}, topics: map[string]topic.Topic{}, mirrors: map[string]*mirrorpb.Status{}}
+	c.formats = &formats{of: map[string]written{}}
 	c.Rights.Admin = c.Rights.Admin || c.Open
 	for _, s := range r.Mirrors.GetMirrors() {
 		c.mirrors[s.GetTopic()] = s

@@ -1,6 +1,7 @@
 package mirrors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // FilterFlags holds the flags that describe a filter.
@@ -25,21 +27,22 @@ type FilterFlags struct {
 	format, envelope        string
 	where, keep, hash, drop []string
 	keepRest                bool
-	brokers                 *brokers.Config // for a sample of the source's records
+	lists                   []*mirrorpb.List // from the files that where has named
+	brokers                 *brokers.Config  // for a sample of the source's records
 }
 
 // AddFilterFlags adds them. Variables don't set them, because ISTHMUS_FORMAT and ISTHMUS_WHERE are meant for other commands.
 func AddFilterFlags(flags *pflag.FlagSet, at *brokers.Config) *FilterFlags {
 	x := &FilterFlags{flags: flags, brokers: at}
 	cli.AddOnlyTyped(x.flags, func(f *pflag.FlagSet) {
-		f.StringVar(&x.format, "format", "", "how the mirror's filter reads values: json, or registry for those with the id of a schema (default: registry if the source has schemas)")
+		f.StringVar(&x.format, "format", "", "how the mirror's filter reads values: json, or registry for those with the id of a schema (default: that of the source's records)")
 		f.StringVar(&x.envelope, "envelope", "", "debezium: values are changes of rows, and paths name columns; debezium-full: and the table has REPLICA IDENTITY FULL; or none")
-		f.StringArrayVar(&x.where, "where", nil, "mirror only records with tenant=acme, the same with !=, <, <=, >, >=, or 'region in eu,uk'; can be repeated, and all must hold")
+		f.StringArrayVar(&x.where, "where", nil, "mirror only records with tenant=acme, the same with !=, <, <=, >, >=, 'region in eu,uk' or 'id in file ids.txt'; can be repeated, and all must hold")
 		// The lists are split here, because other lists drop an empty item in silence.
-		f.StringArrayVar(&x.keep, "keep", nil, "mirror only these parts, such as id,items.sku,@key,@header.trace; * and customer.* include future fields; can be repeated")
+		f.StringArrayVar(&x.keep, "keep", nil, "mirror only these parts, such as id,items.sku,@key,@header.trace; * and customer.* include future fields, unless they cover a hashed one; can be repeated")
 		f.StringArrayVar(&x.hash, "hash", nil, "mirror these parts as keyed hashes, such as @key,customer.id, and drop what is not kept or hashed; can be repeated")
 		f.StringArrayVar(&x.drop, "drop", nil, "mirror the fields that the source has today, except these, such as email,customer.phone; can be repeated")
-		f.BoolVar(&x.keepRest, "keep-rest", false, "mirror the fields that the source has today, apart from those in --hash; unlike *, no field that is added or renamed later")
+		f.BoolVar(&x.keepRest, "keep-rest", false, "mirror the fields that the source has today, apart from those in --hash, and none that is added or renamed later")
 	})
 	return x
 }
@@ -56,6 +59,9 @@ func (x *FilterFlags) asksForRest() bool { return x != nil && (x.keepRest || len
 func (x *FilterFlags) Over(was *mirrorpb.Filter) (*mirrorpb.Filter, error) {
 	if !x.Given() {
 		return filter.Normalize(was), nil
+	}
+	if err := x.readFiles(); err != nil {
+		return nil, usage.Error{Err: fmt.Errorf("--where: %w", err)}
 	}
 	var faults []error
 	take := func(name, example string, typed, otherwise []string) []string {
@@ -78,6 +84,7 @@ func (x *FilterFlags) Over(was *mirrorpb.Filter) (*mirrorpb.Filter, error) {
 	f := filter.Normalize(&mirrorpb.Filter{
 		Format: take("format", "json", []string{x.format}, []string{was.GetFormat()})[0], Where: take("where", "tenant=acme", x.where, was.GetWhere()),
 		Keep: keep, Hash: take("hash", "@key,customer.id", splitLists(x.hash), was.GetHash()),
+		Lists:             slices.Concat(x.lists, was.GetLists()),
 		SecretFingerprint: was.GetSecretFingerprint(), Envelope: take("envelope", filter.Debezium, []string{x.envelope}, []string{was.GetEnvelope()})[0],
 	})
 	switch _, err := filter.Parse(f); {
@@ -92,6 +99,19 @@ func (x *FilterFlags) Over(was *mirrorpb.Filter) (*mirrorpb.Filter, error) {
 	return f, nil
 }
 
+// readFiles replaces the files in the conditions by their lists. So each is read once, as a pipe must be.
+func (x *FilterFlags) readFiles() error {
+	where, lists, err := filter.ReadFiles(x.where, func(path string) ([]byte, error) { return userfile.Read(path, filter.MaxListFile) })
+	if err == nil {
+		x.where, x.lists = where, append(x.lists, lists...)
+	}
+	return err
+}
+
+func (x *FilterFlags) reachable(ctx context.Context) bool {
+	return x != nil && Reachable(ctx, x.flags, x.brokers)
+}
+
 // CheckSame returns an error, which ends with a remedy, if the flags ask for another filter than a mirror has.
 func (x *FilterFlags) CheckSame(ctx context.Context, o *cli.Operator, s *mirrorpb.Status, remedy string) error {
 	asked, err := x.Over(nil)
@@ -99,7 +119,12 @@ func (x *FilterFlags) CheckSame(ctx context.Context, o *cli.Operator, s *mirrorp
 		return err
 	}
 	have := s.GetMirror().GetSettings().GetFilter()
-	if asked, err = (&Plan{}).expand(ctx, o, x, existing(s, nil).origin(s.GetMirror().GetSource()), filter.Rest{Have: have, Repeated: true}, asked); err != nil {
+	c, err := Look(ctx, o)
+	if err = cmp.Or(err, ReadLists(ctx, o.Client, s.GetTopic(), have)); err != nil {
+		return err
+	}
+	filter.FillLists(asked, have.GetLists())
+	if asked, err = (&Plan{}).expand(ctx, o, c, x, existing(s, s.GetMirror().GetSettings()).origin(s.GetMirror().GetSource()), filter.Rest{Have: have, Repeated: true}, asked); err != nil {
 		return err
 	}
 	return otherFilter(s.GetTopic(), have, asked, remedy)

@@ -28,7 +28,12 @@ func (p *Plan) planFilters(ctx context.Context, o *cli.Operator, c *Cluster) err
 		if m.exists {
 			have = m.GetSettings().GetFilter()
 		}
-		f, err := p.expand(ctx, o, p.order.Flags, c.originOf(m), filter.Rest{Have: have, Repeated: true}, proto.CloneOf(p.order.Settings.GetFilter()))
+		if err := ReadLists(ctx, o.Client, m.GetTopic(), have); err != nil {
+			return err
+		}
+		asked := proto.CloneOf(p.order.Settings.GetFilter())
+		filter.FillLists(asked, have.GetLists())
+		f, err := p.expand(ctx, o, c, p.order.Flags, c.originOf(m), filter.Rest{Have: have, Repeated: true}, asked)
 		if err == nil && m.exists && p.order.Reader != "" {
 			err = p.planOtherFilter(ctx, o, c, m, f)
 		} else if err == nil && m.exists {
@@ -89,19 +94,21 @@ func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *Cluster, 
 	f := m.GetSettings().GetFilter()
 	rules, err := filter.Parse(f)
 	if errors.Is(err, filter.ErrNoFormat) {
-		if f.Format, err = p.usualFormat(ctx, o, m); err == nil {
+		if f.Format, err = p.usualFormat(ctx, o, c, p.order.Flags, m); err == nil {
 			rules, err = filter.Parse(f)
 		}
+	}
+	if err == nil && !SameFilter(was, f) { // a stopped mirror no longer has the values
+		err = filter.CheckLists(f)
 	}
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkFormat(ctx, o, p.order.Flags, m, was, f); err != nil {
+		return nil, usage.Error{Err: err}
+	}
 	if err := rules.SuitCompaction(); err != nil && c.compacts(m) {
 		return nil, usage.Error{Err: fmt.Errorf("%s: %w (as in --keep @key,id,total)", m.source(), err)}
-	}
-	if rules.Exposes() {
-		p.note("below a *, a field passes as it is unless --hash has its exact path, with the same letter case, so a rename can reveal it. " +
-			"--keep-rest in place of the * keeps only the fields of today")
 	}
 	warnings, err := Suits(ctx, o, m.local(), was, f)
 	for _, text := range warnings {
@@ -136,23 +143,6 @@ func Suits(ctx context.Context, o *cli.Operator, local schemas.Mirrored, was, ne
 		return nil, usage.Error{Err: err}
 	}
 	return warnings, nil
-}
-
-func (p *Plan) usualFormat(ctx context.Context, o *cli.Operator, m planned) (string, error) {
-	format, why, other := filter.JSON, "has no schemas for values", filter.Registry
-	if m.GetSeen().GetHasRegistry() {
-		format, why, other = other, "has a registry", format
-	} else if m.GetSeen() == nil {
-		t, err := schemas.OfTopic(ctx, o.Client, m.local().Topic, false)
-		if err != nil {
-			return "", err
-		}
-		if t.GetLatest() != 0 || t.GetRegistry() != "" || t.GetAwaitsSchema() {
-			format, why, other = other, "has schemas", format
-		}
-	}
-	p.detail("%s %s, so the filter reads the format %s (--format %s changes that)", m.source(), why, format, other)
-	return format, nil
 }
 
 // local returns a topic of this cluster that has the source's configs and schemas. A new mirror of Kafka has none.

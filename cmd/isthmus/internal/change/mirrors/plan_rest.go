@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
+	"time"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/pflag"
@@ -31,6 +34,19 @@ func AddBrokerFlags(flags *pflag.FlagSet, with string) *brokers.Config {
 	return &at
 }
 
+// Reachable reports whether it is worth trying to read records at the brokers of AddBrokerFlags. Nobody may have named any, and the console
+// must not use its own.
+func Reachable(ctx context.Context, flags *pflag.FlagSet, at *brokers.Config) bool {
+	if cli.ConsoleClient(ctx) != nil || at.Validate() != nil {
+		return false
+	}
+	if flags.Changed("brokers") {
+		return true
+	}
+	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", at.Addresses[0])
+	return err == nil && conn.Close() == nil
+}
+
 // origin is a mirror, with the ids by which brokers show that they serve its source.
 type origin struct {
 	planned
@@ -44,18 +60,25 @@ func (c *Cluster) originOf(m planned) origin {
 	return m.origin(&mirrorpb.Source{Kafka: m.GetKafka(), Topic: m.GetSource(), TopicId: id[:], ClusterId: m.GetSeen().GetClusterId()})
 }
 
-// expand returns the filter that the flags ask for. With --drop or --keep-rest, that has today's fields in place of its stars.
-func (p *Plan) expand(ctx context.Context, o *cli.Operator, x *FilterFlags, m origin, rest filter.Rest, asked *mirrorpb.Filter) (_ *mirrorpb.Filter, err error) {
-	if !x.asksForRest() {
+// expand returns the filter that the flags ask for. It has today's fields in place of a * that covers a hash, and with --drop or
+// --keep-rest in place of all stars.
+func (p *Plan) expand(ctx context.Context, o *cli.Operator, c *Cluster, x *FilterFlags, m origin, rest filter.Rest, asked *mirrorpb.Filter,
+) (_ *mirrorpb.Filter, err error) {
+	if rest.Covering = !x.asksForRest(); rest.Covering && !filter.CoversHash(asked) {
 		return asked, nil
 	}
 	if asked.Format = cmp.Or(asked.GetFormat(), rest.Have.GetFormat()); asked.GetFormat() == "" {
-		if asked.Format, err = p.usualFormat(ctx, o, m.planned); err != nil {
+		if asked.Format, err = p.usualFormat(ctx, o, c, x, m.planned); err != nil {
 			return nil, err
 		}
 	}
-	rest.Drop = x.drop
-	listed, notes, err := Expand(ctx, o, rest, asked, m.local(), func() ([][]byte, error) { return p.sample(ctx, o, x.brokers, m, asked) })
+	if err := c.checkFormat(ctx, o, x, m.planned, rest.Have, asked); err != nil {
+		return nil, usage.Error{Err: err}
+	}
+	if x != nil {
+		rest.Drop = x.drop
+	}
+	listed, notes, err := Expand(ctx, o, rest, asked, m.local(), func() ([][]byte, error) { return p.sample(ctx, o, x, m, asked) })
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.source(), err)
 	}
@@ -67,17 +90,17 @@ func (p *Plan) expand(ctx context.Context, o *cli.Operator, x *FilterFlags, m or
 }
 
 // sample returns the newest values that meet a filter's conditions. Readers see the list of fields, so it must not come from other records.
-func (p *Plan) sample(ctx context.Context, o *cli.Operator, at *brokers.Config, m origin, f *mirrorpb.Filter) ([][]byte, error) {
-	if cli.ConsoleClient(ctx) != nil { // it would connect as the console's process
+func (p *Plan) sample(ctx context.Context, o *cli.Operator, x *FilterFlags, m origin, f *mirrorpb.Filter) ([][]byte, error) {
+	if x == nil || cli.ConsoleClient(ctx) != nil { // the console would connect as the console's process
 		return nil, errors.New("it has no schema, and only the command line can read its records")
 	}
+	at := x.brokers
 	if err := at.Validate(); err != nil {
 		return nil, usage.Error{Err: err}
 	}
-	all := &mirrorpb.Filter{Format: f.GetFormat(), Envelope: f.GetEnvelope(), Where: f.GetWhere(), Keep: []string{"*"}}
-	tried, err := records.Trial{Brokers: *at, Source: m.ids, Filter: all, Last: sampled, Notes: o.Err}.Run(ctx)
+	tried, err := newest(ctx, at, m, f, o.Err)
 	if err != nil {
-		return nil, fmt.Errorf("it has no schema, so --drop and --keep-rest read its newest records: %w", err)
+		return nil, fmt.Errorf("it has no schema, so its newest records must tell its fields: %w", err)
 	}
 	if tried.Passed == 0 {
 		return nil, fmt.Errorf("it has no schema, and no record in JSON that meets the conditions among its newest %s, so its fields aren't known: name them with --keep",
@@ -85,6 +108,12 @@ func (p *Plan) sample(ctx context.Context, o *cli.Operator, at *brokers.Config, 
 	}
 	p.detail("%s has no schema, so the fields are those of %s. A field that none of them has doesn't pass", m.source(), words.CountOf(tried.Passed, "recent record"))
 	return tried.Values(), nil
+}
+
+// newest tries a filter's conditions on the newest records of its source.
+func newest(ctx context.Context, at *brokers.Config, m origin, f *mirrorpb.Filter, notes io.Writer) (records.Tried, error) {
+	all := &mirrorpb.Filter{Format: f.GetFormat(), Envelope: f.GetEnvelope(), Where: f.GetWhere(), Lists: f.GetLists(), Keep: []string{"*"}}
+	return records.Trial{Brokers: *at, Source: m.ids, Filter: all, Last: sampled, Notes: notes}.Run(ctx)
 }
 
 // Expand replaces the stars of a filter by the fields of its source, of which local is the topic in this cluster. sample returns some values

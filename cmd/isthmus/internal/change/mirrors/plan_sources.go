@@ -142,7 +142,7 @@ func (p *Plan) findAtKafka(ctx context.Context, o *cli.Operator, c *Cluster, at 
 	if err != nil {
 		return err
 	}
-	seen, err := o.Client.AskSource(ctx, group, &mirrorpb.Question{Kafka: at, Topics: patterns})
+	seen, err := o.Client.AskSource(ctx, group, &mirrorpb.Question{Kafka: at, Topics: patterns, Formats: p.order.Settings.GetFilter() != nil})
 	if err != nil {
 		return fmt.Errorf("look at %s: %w", at, err)
 	}

@@ -73,7 +73,7 @@ func (m Mirror) Guess() (s Sample) {
 func fieldsOf(f *mirrorpb.Filter) []string {
 	all := slices.Concat(f.GetKeep(), f.GetHash())
 	for _, text := range f.GetWhere() {
-		if c, err := field.ParseCondition(text); err == nil {
+		if c, err := filter.ParseCondition(text); err == nil {
 			all = append(all, c.Path.String())
 		}
 	}

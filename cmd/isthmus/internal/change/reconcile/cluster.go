@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
@@ -52,6 +53,11 @@ func read(ctx context.Context, c *client.Client, parts ...func(*Cluster, context
 	x.Cluster, err = reading.Of(ctx, c, reading.Files, reading.Rights, reading.Status, reading.AccessConfig, reading.Topics, reading.Mirrors, reading.Reach)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
+	}
+	for _, s := range x.Mirrors.GetMirrors() {
+		if err := mirrors.ReadLists(ctx, c, s.GetTopic(), s.GetMirror().GetSettings().GetFilter()); err != nil {
+			return nil, fmt.Errorf("read the cluster: %w", err)
+		}
 	}
 	x.terraforms = ownedBy(x.Files.GetAccessFile())
 	x.addShares()

@@ -174,7 +174,7 @@ func (p *Plan) askSources(ctx context.Context, o *cli.Operator) error {
 	for _, key := range sources {
 		q := &mirrorpb.Question{Kafka: key[1]}
 		for _, x := range wanted[key] {
-			q.Topics = append(q.Topics, x.Mirror.Origin().GetTopic())
+			q.Topics, q.Formats = append(q.Topics, x.Mirror.Origin().GetTopic()), q.GetFormats() || x.Mirror.Filter != nil
 		}
 		got, err := o.Client.AskSource(ctx, key[0], q)
 		if err != nil {

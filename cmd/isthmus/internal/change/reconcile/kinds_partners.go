@@ -120,7 +120,7 @@ func derivedFrom(t partners.Terms, index partsIndex) (all []*partnerTopic) {
 		if m := term.Mirror; term.IsCopy() && g.Access == grants.Fetch { // a grant for a mirror's table names the mirror
 			x.name, x.share, x.Mirror, x.MirrorGroup = term.Name, term.Share, true, m.Group
 			if f := m.Filter; f != nil {
-				x.Filter = &clusterfile.Filter{Format: f.Format, Envelope: f.Envelope, Where: f.Where, Keep: f.Keep, Hash: f.Hash}
+				x.Filter = &clusterfile.Filter{Format: f.Format, Envelope: f.Envelope, Where: f.Where, Keep: f.Keep, Hash: f.Hash, Lists: clusterfile.ListsOf(f.Lists)}
 			}
 		}
 		if first := byID[x.id()]; first != nil {

@@ -261,6 +261,7 @@ func (e partnersExport) entryOf(t partners.Terms, topics []*partnerTopic) cluste
 		}
 		if f := x.Filter; f != nil {
 			each.Where, each.Keep, each.Hash, each.Format, each.Envelope = f.Where, f.Keep, f.Hash, f.Format, f.Envelope
+			each.Lists = f.Lists
 		} else if x.Mirror {
 			each.Mirror = new(true)
 		}

@@ -24,6 +24,8 @@ type Filter struct {
 	Envelope          string   `json:"envelope,omitempty"`
 	// Older says whether the mirror still has records from before the filter was narrowed: OlderPresent, OlderPossible or nothing.
 	Older string `json:"older_records,omitempty"`
+	// Lists are those that Where names. Usually they lack their values.
+	Lists []*mirrorpb.List `json:"-"`
 }
 
 // The values of Filter.Older.
@@ -47,7 +49,7 @@ func FilterOf(f *mirrorpb.Filter) *Filter {
 	if f == nil {
 		return nil
 	}
-	return &Filter{f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash(), f.GetSecretFingerprint(), f.GetEnvelope(), ""}
+	return &Filter{f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash(), f.GetSecretFingerprint(), f.GetEnvelope(), "", f.GetLists()}
 }
 
 // Proto is the inverse of FilterOf.
@@ -55,7 +57,7 @@ func (f *Filter) Proto() *mirrorpb.Filter {
 	if f == nil {
 		return nil
 	}
-	return &mirrorpb.Filter{Format: f.Format, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint, Envelope: f.Envelope}
+	return &mirrorpb.Filter{Format: f.Format, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint, Envelope: f.Envelope, Lists: f.Lists}
 }
 
 // String says in one line what passes.

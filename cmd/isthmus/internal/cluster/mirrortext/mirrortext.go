@@ -69,6 +69,7 @@ type Mirror struct {
 	NewFields      string   `json:"new_fields_warning,omitempty"` // only where a command has compared the schemas
 	Leaks          []string `json:"-"`                            // those of FilterWarnings that the command has found, and not the leader
 	SchemaProblem  string   `json:"schema_problem,omitempty"`     // why readers can't decode some records
+	Others         *Others  `json:"other_fields,omitempty"`       // only where a command has read the source's fields
 
 	Losses        []string    `json:"-"` // the tables and mirrors that a narrower filter would take records from for good
 	Readers       []string    `json:"readers,omitempty"`

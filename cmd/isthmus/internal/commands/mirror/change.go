@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
@@ -21,9 +22,9 @@ import (
 
 func newAlter() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "alter NAME [NAME]...", Short: "Change the filter, group, freshness or retention of mirrors", Args: cobra.MinimumNArgs(1),
-		Long: `alter changes mirrors. A * in a name matches anything. Another group gets the grants and bucket roles that it lacks, and continues
-where the first has stopped. Partitions and other configs follow the source.
+		Use: "alter [NAME]...", Short: "Change the filter, group, freshness or retention of mirrors", Args: cobra.ArbitraryArgs,
+		Long: `alter changes mirrors. A * in a name matches anything, and --from names all mirrors of a topic. Another group gets the grants and
+bucket roles that it lacks, and continues where the first has stopped. Partitions and other configs follow the source.
 
 Each of --where, --keep and --hash replaces that list of the filter, and the others stay. A filter that hides anything, or changes hashes,
 applies to the old records too: the mirror copies its source again, at the same offsets. A wider one applies from now on, unless you
@@ -36,12 +37,15 @@ records it deletes, and asks on a terminal.
 		Example: `  isthmus mirror alter copy --freshness 10s --retention 1d
   isthmus mirror alter 'orders*' --group export
   isthmus mirror alter orders-acme --keep id
-  isthmus mirror alter orders-acme --keep id,total --history`,
+  isthmus mirror alter orders-acme --keep id,total --history
+  isthmus mirror alter --from orders --drop phone`,
 	}
 	s := addSettings(cmd)
 	var trim, history, deleteRecords bool
+	var from []string
 	refilter := mirrors.Refilter{Flags: s.filter}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
+		f.StringSliceVar(&from, "from", nil, "change all mirrors of this source: TOPIC or KAFKA/TOPIC, in which * matches anything; can be repeated")
 		f.BoolVar(&refilter.Remove, "remove-filter", false, "let everything pass; with --where, --keep or --hash, these are the whole new filter")
 		f.BoolVar(&refilter.NewSecret, "new-secret", false, "hash with the secret that the agents have now, which changes all hashes")
 		f.BoolVar(&trim, "trim", false, "delete all records that the mirror has so far; they are not copied again")
@@ -52,7 +56,10 @@ records it deletes, and asks on a terminal.
 		if err := s.check(cmd); err != nil {
 			return err
 		}
-		refilter.DryRun = s.dry.on
+		refilter.DryRun, refilter.OfSource = s.dry.on, cmd.Flags().Changed("from")
+		if refilter.OfSource == (len(args) > 0) {
+			return usage.Error{Err: errors.New("name either the mirrors, or their source with --from")}
+		}
 		concernsFilter := refilter.Asked() || trim || history || s.dry.on
 		if trim && history {
 			return usage.Error{Err: errors.New("--trim deletes the old records, and --history copies them again: choose one")}
@@ -60,7 +67,13 @@ records it deletes, and asks on a terminal.
 		if s.group == "" && s.freshness == 0 && !cmd.Flags().Changed("retention") && !concernsFilter {
 			return usage.Error{Err: errors.New("nothing to change: give --group, --freshness, --retention, --where, --keep, --hash or --drop")}
 		}
-		all, err := mirrors.Select(ctx, o, args)
+		choose := func(ctx context.Context) ([]*mirrorpb.Status, error) {
+			if refilter.OfSource {
+				return mirrors.SelectFrom(ctx, o, from)
+			}
+			return mirrors.Select(ctx, o, args)
+		}
+		all, err := choose(ctx)
 		if err != nil {
 			return err
 		}
@@ -104,6 +117,10 @@ records it deletes, and asks on a terminal.
 		}
 		for i, m := range all {
 			change, was := changes[i], changes[i].GetWas()
+			if refilter.OfSource && !trim && !history && proto.Equal(was, change.GetSettings()) {
+				fmt.Fprintf(s.cloud.Talk(o), "mirror %s needs no change\n", m.GetTopic())
+				continue
+			}
 			if err := mirrors.Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: change}}); err != nil {
 				return fmt.Errorf("alter mirror %s: %w", m.GetTopic(), err)
 			}
@@ -116,7 +133,7 @@ records it deletes, and asks on a terminal.
 		if trim || len(needs.copied) > 0 {
 			mirrors.AwaitAgents(o)
 		}
-		shown, err := readAgain(o, args)
+		shown, err := readAgain(o, choose)
 		if err != nil {
 			return fmt.Errorf("the mirrors are altered, but can't be read again: %w", err)
 		}
@@ -130,10 +147,10 @@ records it deletes, and asks on a terminal.
 }
 
 // readAgain returns altered mirrors. Only the control plane knows how far they have been copied again.
-func readAgain(o *cli.Operator, names []string) ([]mirrortext.Mirror, error) {
+func readAgain(o *cli.Operator, choose func(context.Context) ([]*mirrorpb.Status, error)) ([]mirrortext.Mirror, error) {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // questions have come in between
 	defer cancel()
-	all, err := mirrors.Select(ctx, o, names)
+	all, err := choose(ctx)
 	if err != nil {
 		return nil, err
 	}

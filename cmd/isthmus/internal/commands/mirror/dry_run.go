@@ -31,7 +31,7 @@ type dryRun struct {
 }
 
 func addDryRun(cmd *cobra.Command) *dryRun {
-	d := &dryRun{brokers: mirrors.AddBrokerFlags(cmd.Flags(), "--dry-run, --drop or --keep-rest")}
+	d := &dryRun{brokers: mirrors.AddBrokerFlags(cmd.Flags(), "--dry-run or a filter")}
 	cmd.Flags().BoolVar(&d.on, "dry-run", false, "change nothing, and show the source's newest records before and after the filter; it reads them from --brokers")
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.Int64Var(&d.last, "last", 20, "with --dry-run: how many records")

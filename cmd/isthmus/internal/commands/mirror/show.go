@@ -60,11 +60,14 @@ func newDescribe() *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use: "describe NAME", Short: "Show a mirror's source, filter, readers and partitions", Args: cobra.ExactArgs(1),
-		Long: `describe shows how far each partition of a mirror has been copied, and why its filter has withheld records. For a week after a
-promotion or a failover, it also reports records that only the source has, with the commands that copy them. After a failover, it shows
-each partition's gap, and warns if the gap was too small.`,
+		Long: `describe shows how far each partition of a mirror has been copied, and why its filter has withheld records. It names the source's
+fields that the filter doesn't name, and whether they pass.
+
+For a week after a promotion or a failover, it also reports records that only the source has,
+with the commands that copy them. After a failover, it shows each partition's gap, and warns if the gap was too small.`,
 		Example: "  isthmus mirror describe copy\n  isthmus mirror describe copy --wait 1h",
 	}
+	at := mirrors.AddBrokerFlags(cmd.Flags(), "a filter on plain JSON, to find the source's other fields")
 	units.DurationVar(cmd.Flags(), &wait, "wait", 0, "first show progress until the mirror has what its source has now, and fail after this time")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if wait > 0 {
@@ -88,6 +91,7 @@ each partition's gap, and warns if the gap was too small.`,
 		overview.AddNewFields(comparing, o.Client, shown)
 		overview.AddLeaks(comparing, o.Client, shown)
 		m := shown[0]
+		m.Others = mirrors.Others(o, cmd.Flags(), at, s)
 		if wait > 0 && m.State == mirrortext.Stopped {
 			err = fmt.Errorf("mirror %s has stopped, so it won't catch up", m.Topic)
 		}
@@ -111,6 +115,9 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	}
 	if f := m.Filter; f != nil {
 		rows = append(rows, [][]any{{"gets", f}, {"format", words.OrDash(f.Format)}}...)
+		if m.Others != nil {
+			rows = append(rows, []any{"other fields", m.Others})
+		}
 		if f.SecretFingerprint != "" {
 			rows = append(rows, []any{"secret", f.SecretFingerprint})
 		}

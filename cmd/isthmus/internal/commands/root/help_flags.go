@@ -68,7 +68,7 @@ var usualFlags = map[string]string{
 	"iam trust":          "principal cluster group role external-id google-id azure-identity output",
 	"invite create":      "account topic share access until mirror mirror-start where keep drop hash keep-rest address print yes",
 	"join":               "yes print module no-create out settle",
-	"mirror alter":       "where keep drop hash keep-rest envelope remove-filter dry-run history trim freshness retention group yes",
+	"mirror alter":       "from where keep drop hash keep-rest envelope remove-filter dry-run history trim freshness retention group yes",
 	"mirror create":      "from share where keep drop hash keep-rest envelope dry-run start new-topics group print yes",
 	"request approve":    "until note mirror where keep drop hash keep-rest print yes",
 	"share role":         "group access bucket-role principal print yes",

@@ -1,0 +1,61 @@
+package mirrors
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// SelectFrom returns all mirrors of some sources, as --from names them. Each must have one. Stopped mirrors come last, so that one that
+// can't change keeps no other from changing.
+func SelectFrom(ctx context.Context, o *cli.Operator, from []string) (chosen []*mirrorpb.Status, _ error) {
+	sources, err := parseSources(from)
+	if err != nil {
+		return nil, usage.Error{Err: err}
+	}
+	listed, err := o.Client.ListMirrors(ctx, "")
+	if o.Answered(); err != nil {
+		return nil, err
+	}
+	for kafka, patterns := range sources {
+		for _, pattern := range patterns {
+			found := slices.DeleteFunc(slices.Clone(listed.GetMirrors()), func(s *mirrorpb.Status) bool {
+				m := s.GetMirror()
+				return s.GetLimited() || m.GetState() == mirrorpb.State_STATE_PROMOTED || m.GetSource().GetKafka() != kafka || !matches(pattern, m.GetSource().GetTopic())
+			})
+			if len(found) == 0 {
+				return nil, fmt.Errorf("you see no mirror of %s (isthmus mirror list shows their sources)", mirroring.Name(&mirrorpb.Source{Kafka: kafka, Topic: pattern}))
+			}
+			chosen = append(chosen, found...)
+		}
+	}
+	slices.SortFunc(chosen, func(a, b *mirrorpb.Status) int {
+		if order := int(a.GetMirror().GetState() - b.GetMirror().GetState()); order != 0 {
+			return order
+		}
+		return strings.Compare(a.GetTopic(), b.GetTopic())
+	})
+	return slices.Compact(chosen), nil
+}
+
+// checkDropped refuses a field to drop that none of some mirrors gets. Each alone may lack it, which is no sign of a typo.
+func (x *FilterFlags) checkDropped(all []*mirrorpb.Status) error {
+	for _, text := range splitLists(x.drop) {
+		part, err := filter.ParseSelected(strings.TrimSpace(strings.ReplaceAll(text, "\ufeff", "")))
+		gets := func(s *mirrorpb.Status) bool {
+			rules, err := filter.Parse(s.GetMirror().GetSettings().GetFilter())
+			return err != nil || rules.Of(filter.Part{Path: part.Path}) != nil || part.Path[len(part.Path)-1] == "*"
+		}
+		if err == nil && len(part.Path) > 0 && !slices.ContainsFunc(all, gets) { // Over reports the other mistakes
+			return usage.Error{Err: fmt.Errorf("--drop: none of these mirrors gets a field %s: check its spelling and letter case", text)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+package filter
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+// People write "FIELD in file PATH". That is stored as "FIELD in list NAME", and the values are beside the conditions. So a filter stays short
+// wherever it is shown. Earlier versions refuse both forms, because a value with a space needs quotes.
+var (
+	inFile = lazyregexp.New(`^([^=<>]+?)\s+(?i:in\s+file)\s+([^=<>]+)$`)
+	inList = lazyregexp.New(`^([^=<>]+?) in list ([0-9a-f]{16} \([0-9,]+ values?\))$`)
+)
+
+// MaxListFile bounds a file of values. It has room for UTF-16.
+const MaxListFile = 3 * mirroring.MaxListBytes
+
+func listName(values string) string {
+	n, digest := int64(strings.Count(values, "\n")+1), sha256.Sum256([]byte(values))
+	if n == 1 {
+		return fmt.Sprintf("%x (1 value)", digest[:8])
+	}
+	return fmt.Sprintf("%x (%s values)", digest[:8], humanize.Comma(n))
+}
+
+// NewList reads a file that has one value in each line.
+func NewList(file []byte) (*mirrorpb.List, error) {
+	text, err := userfile.Text(file)
+	if err != nil {
+		return nil, err
+	}
+	values, err := field.ReadList(string(text), mirroring.MaxListValues)
+	if err == nil && len(values) > mirroring.MaxListBytes {
+		err = fmt.Errorf("its values have more than %d MiB, which is the limit", mirroring.MaxListBytes>>20)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &mirrorpb.List{Name: listName(values), Values: values}, nil
+}
+
+// ReadFiles returns conditions in which lists have taken the place of files, and those lists.
+func ReadFiles(where []string, read func(path string) ([]byte, error)) (conditions []string, lists []*mirrorpb.List, _ error) {
+	for _, text := range where {
+		if parts := inFile.FindStringSubmatch(strings.TrimSpace(text)); parts != nil {
+			path := strings.Trim(parts[2], `"`)
+			file, err := read(path)
+			if err != nil {
+				return nil, nil, err
+			}
+			list, err := NewList(file)
+			if err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", path, err)
+			}
+			text, lists = parts[1]+" in list "+list.GetName(), append(lists, list)
+		}
+		conditions = append(conditions, text)
+	}
+	return conditions, lists, nil
+}
+
+// NamedLists returns the lists that some conditions name, with the values that known has for them.
+func NamedLists(where []string, known ...*mirrorpb.List) (lists []*mirrorpb.List) {
+	var names []string
+	for _, text := range where {
+		if parts := inList.FindStringSubmatch(text); parts != nil {
+			names = append(names, parts[2])
+		}
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		lists = append(lists, &mirrorpb.List{Name: name, Values: ValuesOf(name, known)})
+	}
+	return lists
+}
+
+// ValuesOf returns the values of the list with a name, or "".
+func ValuesOf(name string, lists []*mirrorpb.List) string {
+	for _, l := range lists {
+		if l.GetName() == name && l.GetValues() != "" {
+			return l.GetValues()
+		}
+	}
+	return ""
+}
+
+// FillLists gives a filter, which may be nil, exactly the lists that it names. It takes the values that it lacks from known.
+func FillLists(f *mirrorpb.Filter, known []*mirrorpb.List) {
+	if f != nil {
+		f.Lists = NamedLists(f.GetWhere(), slices.Concat(f.GetLists(), known)...)
+	}
+}
+
+// CheckLists refuses a filter that lacks the values of a list, or has others than the name stands for.
+func CheckLists(f *mirrorpb.Filter) error {
+	for _, l := range NamedLists(f.GetWhere(), f.GetLists()...) {
+		if l.GetValues() == "" {
+			return fmt.Errorf("where: the mirror doesn't have the list %s: name its file, as in 'FIELD in file ids.txt'", l.GetName())
+		}
+		if listName(l.GetValues()) != l.GetName() {
+			return fmt.Errorf("where: the values of the list %s have changed: put them into a file, and name it as in 'FIELD in file ids.txt'", l.GetName())
+		}
+	}
+	return nil
+}
+
+// ParseCondition reads an entry of where. lists may lack the values for it.
+func ParseCondition(text string, lists ...*mirrorpb.List) (field.Condition, error) {
+	if parts := inList.FindStringSubmatch(text); parts != nil {
+		return field.InList(parts[1], parts[2], ValuesOf(parts[2], lists))
+	}
+	if len(text) > mirroring.MaxFilterBytes {
+		return field.Condition{}, fmt.Errorf("a condition has more than %d KiB: put its values into a file, one in each line, and write 'FIELD in file ids.txt'",
+			mirroring.MaxFilterBytes>>10)
+	}
+	if inFile.MatchString(text) { // the console must not read the files of its machine
+		return field.Condition{}, errors.New("only the command line and isthmus apply read values from a file")
+	}
+	return field.ParseCondition(text)
+}
