@@ -39,6 +39,7 @@ type rig struct {
 	stored map[int32]*schemapb.Bundle
 	fault  string
 	events []string
+	taken  bool // the registry has an id that is missing
 }
 
 func withRig(t *testing.T, test func(*rig), change ...func(*source.Registry)) {
@@ -98,6 +99,7 @@ func (r *rig) CopySchema(_ context.Context, q *controlpb.CopySchemaRequest) erro
 		t.Importing, r.events = false, append(r.events, "imported")
 	case q.GetMissing():
 		t.Wanted[slices.IndexFunc(t.Wanted, wanted)].Missing, r.events = true, append(r.events, fmt.Sprint(id, " missing"))
+		r.taken = r.taken || q.GetTaken()
 	case r.stored[schema.FirstID+id] == nil:
 		if _, err := normalForms(q.GetBundle()); err != nil {
 			return err
@@ -447,6 +449,27 @@ func TestAListWithoutEndIsRefused(t *testing.T) {
 			_, err := list[string](r.t.Context(), r.values.copier.registry, "/endless"+withDeleted)
 			if !strings.Contains(fmt.Sprint(err), "200000 items or 32 MiB") || pages > most {
 				t.Errorf("names of %d bytes: %v after %d pages", length, err, pages)
+			}
+		})
+	}
+}
+
+func TestABuiltInSchemaCountsOnlyIfTheRegistryLacksItsID(t *testing.T) {
+	const id = schema.FirstID + 5
+	for _, taken := range []bool{false, true} {
+		withRig(t, func(r *rig) {
+			if r.Set(orders(1)); taken {
+				r.Set(orders(1), fixed("salaries-value", id))
+			}
+			r.mu.Lock()
+			r.topic.Wanted = []*controlpb.WantedSchema{{Id: id, SeenHere: true}}
+			r.mu.Unlock()
+			if taken {
+				r.after(soon, "", "")
+				time.Sleep(lagTime)
+			}
+			if r.after(soon, fmt.Sprint(id, " missing"), ""); r.taken != taken {
+				t.Errorf("the id counts as taken: %t", r.taken)
 			}
 		})
 	}

@@ -137,7 +137,8 @@ func (s *schemas) promise(named []namedSchema, seen map[schema.Tag]string, regis
 	for _, n := range named {
 		m := meaning{text: seen[n.tag]}
 		id := s.facts.topics[n.topic].ID
-		if n.tag.Low() || m.text == "" || slices.ContainsFunc(s.state.Registry().Of(id).GetSchemas(), hasGUID(n.tag)) {
+		foreign := n.tag.ID != 0 && registry != "" // the id may be another cluster's
+		if n.tag.Low() || m.text == "" || foreign || slices.ContainsFunc(s.state.Registry().Of(id).GetSchemas(), hasGUID(n.tag)) {
 			m = meaning{registry: registry}
 		}
 		if _, known := s.facts.placed[n]; !known && m != (meaning{}) {

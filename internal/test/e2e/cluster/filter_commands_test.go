@@ -120,7 +120,7 @@ func TestADryRunShowsRecordsBeforeAndAfter(t *testing.T) {
 		"produce users --key-separator | --schema latest", 0)
 
 	const try = "mirror create --from users --dry-run --where tenant=acme --hash @key --keep items.sku"
-	d.runs(try, "reads the format registry", `@key=1 {"tenant":"acme","email":"ada"`, `@header.isthmus.fields=["items.sku"] {"items":[{"sku":"tea"}]}`,
+	d.runs(try, "reads the format registry", `@key=1 {"tenant":"acme","email":"ada"`, `{"tenant":null,"email":null,"items":[{"sku":"tea"}]}`,
 		"it doesn't meet tenant=acme", "(no value)", "2 records: 1 passed, 1 failed a condition, 0 unreadable")
 	d.runs(try+" --format json --last 1", "needs the format registry", "1 record: 0 passed, 0 failed a condition, 1 unreadable")
 	d.runs(try+" --where Tenant=acme --keep items.name --hash @header.trace -o json", `"value_json":{"tenant":"globex"`, "warning: --keep items.name matches nothing",
@@ -130,7 +130,7 @@ func TestADryRunShowsRecordsBeforeAndAfter(t *testing.T) {
 	}
 
 	d.runs(strings.Replace(try, "--dry-run", "--share x --wait 0", 1))
-	d.runs("mirror alter users-x --keep email --dry-run", "is wider", `["email"] {"email":"ada"}`, "nothing was changed")
+	d.runs("mirror alter users-x --keep email --dry-run", "is wider", `{"tenant":null,"email":"ada","items":null}`, "nothing was changed")
 	d.runs("mirror describe users-x", "keeps items.sku;")
 }
 

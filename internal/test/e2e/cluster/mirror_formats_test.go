@@ -22,8 +22,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/standin/registry"
 )
 
-// TestFiltersKeepSchemas: the agent that filters has only the role mirror. The partner decodes with the schemas that its own agent serves.
-func TestFiltersKeepSchemas(t *testing.T) {
+// TestFiltersDeriveSchemas: the agent that filters has only the role mirror. The partner decodes with the schemas that its own agent serves.
+func TestFiltersDeriveSchemas(t *testing.T) {
 	t.Parallel()
 	l := startControl(t)
 	operator, bound := l.dialControl(), &boundCluster{testCluster: l}
@@ -70,8 +70,12 @@ func TestFiltersKeepSchemas(t *testing.T) {
 		ask := fmt.Sprintf("GET %s/schemas/ids/%d", registryPath, tag.ID)
 		partner.awaits(ask + " => 200 Cart")
 		line, err := parse(decode[registry.Version](t, strings.TrimPrefix(partner.send(ask), "200 "))).ToJSON(payload)
-		if want := `{"tenant":"","id":2,"mail":""}`; err != nil || string(line) != want || strings.Contains(string(value), "secret") {
+		want := map[string]string{schema.Avro: `{"tenant":null,"id":2,"mail":null}`, schema.Protobuf: `{"id":2}`}[v.Type]
+		if err != nil || string(line) != want || strings.Contains(string(value), "secret") {
 			t.Errorf("%s of %s: %q is %s, %v", v.Type, topic, value, line, err)
+		}
+		if topic == "carts" { // the mirror has the versions of the outside registry
+			partner.awaits(fmt.Sprintf(`GET %s/subjects/baskets-value/versions/%d => 200 "id":%d`, registryPath, v.Version, tag.ID))
 		}
 	}
 	mirror := func(name, from string) *kgo.Client {
