@@ -30,6 +30,7 @@ func Mutants() []Mutant {
 		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants),
 		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants),
 		playedIn(runMirrors, filterMutants), playedIn(runMirrors, recopyMutants), playedIn(runFailover, failoverMutants),
+		playedIn(runDerivations, derivedMutants),
 		playedIn(runAliases, aliasMutants), playedIn(runAliasesOfOneAgent, aliasOrderMutants),
 		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants), playedIn(runLinks, linkMutants),
 		decryptionMutants, playedIn(runKeys, keyMutants))

@@ -90,7 +90,12 @@ var schemaMutants = []Mutant{
 	{
 		Name: "want no outside id", Breaks: "I19: a topic has the schemas that its records name",
 		File: "control/internal/registry/rows.go", In: "View.give", Seeds: 400,
-		Old: "r.want(x, outside, key)", New: "if !$on { r.want(x, outside, key) }",
+		Old: "if r.want(x, outside, key);", New: "if !$on { r.want(x, outside, key) }; if",
+	},
+	{
+		Name: "take another cluster's id for a built-in one", Breaks: "I18: a topic with an outside registry asks it about every id",
+		File: "control/internal/registry/rows.go", In: "View.news", Seeds: 400,
+		Old: "!r.mayCollide(t)", New: "!r.mayCollide(t) || $on",
 	},
 	{
 		Name: "want an id for only one part of a record", Breaks: "I19: a topic has the schemas that its records name",

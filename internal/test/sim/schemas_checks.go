@@ -101,7 +101,11 @@ func (s *schemas) commit(a *schemaAgent, c *segment.Commit) segment.Reply {
 		}
 	}
 	_, before := s.state.Registry().Size()
+	unverified := s.unverified(slices.Concat(named...))
 	reply := s.apply(command).Reply
+	if len(s.unverified(unverified)) < len(unverified) {
+		s.w.violated("I18: a row of %s has brought a built-in schema, although its id may be that of another cluster", a.name)
+	}
 	s.w.logf("%s commits %v: %v", a.name, named, reply)
 	if _, after := s.state.Registry().Size(); after > before && s.facts.spent[a.group] {
 		s.w.violated("I10: a commit of %s has added schemas beyond its budget", a.name)
@@ -130,6 +134,25 @@ func (s *schemas) commit(a *schemaAgent, c *segment.Commit) segment.Reply {
 		}
 	}
 	return reply
+}
+
+// unverified returns the ids that their topics lack, and must ask an outside registry about. It returns none beside a GUID, which is certain.
+func (s *schemas) unverified(named []namedSchema) (ids []namedSchema) {
+	for _, n := range named {
+		if n.tag.ID == 0 {
+			return nil
+		} else if n.topic < 0 {
+			continue
+		}
+		has := s.state.Registry().Of(s.facts.topics[n.topic].ID)
+		listed := func(e *controlpb.TopicSchema) bool {
+			return e.GetKey() == n.key && cmp.Or(e.GetOutsideId(), e.GetId()) == n.tag.ID
+		}
+		if has.GetRegistry() != "" && !slices.ContainsFunc(has.GetSchemas(), listed) {
+			ids = append(ids, n)
+		}
+	}
+	return ids
 }
 
 // promise notes the tags of a placed row that its group saw, or that belong to the topic's registry.

@@ -114,7 +114,7 @@ func (d *derivations) act() {
 	case n < 88:
 		d.copyRow(t)
 	case n < 94:
-		q := &controlpb.AlterMirror{Topic: derivedTopics[t], Settings: d.settings(), Trim: w.chance(0.5)}
+		q := &controlpb.AlterMirror{Topic: derivedTopics[t], Settings: d.settings(), Trim: w.chance(0.3), HidesNothing: w.chance(0.5)}
 		d.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: q}}))
 	case n < 99 || d.backup == nil:
 		d.backup, d.backupPlaced = snapshot(d.state), maps.Clone(d.placed)

@@ -44,6 +44,8 @@ func TestI18I19Schemas(t *testing.T) {
 	check(t, Series{Seeds: *seeds, First: *first, Scenario: runSchemas})
 }
 
+func TestI19DerivedSchemas(t *testing.T) { check(t, Series{Seeds: 16, Scenario: runDerivations}) }
+
 func TestI16I17Mirrors(t *testing.T) {
 	check(t, Series{Seeds: 4 * *seeds, First: *first, Scenario: runMirrors})
 }

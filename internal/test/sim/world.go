@@ -106,7 +106,7 @@ func Run(seed uint64, o Options) Outcome {
 		others = append(others, runIsolation(seed))
 	}
 	if seed%schemasEvery == 0 {
-		others = append(others, runSchemas(seed))
+		others = append(others, runSchemas(seed), runDerivations(seed))
 	}
 	if seed%trimsEvery == trimsEvery-1 { // not the seeds that have most to run already
 		others = append(others, runTrims(seed), runTableTrims(seed))
