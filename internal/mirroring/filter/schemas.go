@@ -37,7 +37,7 @@ func (r *Rules) Suit(fields []*schemapb.Field, typed bool, earlier *Rules) (warn
 		types, lacks, near := lookUp(fields, path)
 		switch {
 		case lacks && w.kind == keptPath && typed:
-			warnings = append(warnings, fmt.Sprintf("the source's newest schema has no field %s to keep: %s. Readers get a zero or nothing for a field that isn't kept",
+			warnings = append(warnings, fmt.Sprintf("the source's newest schema has no field %s to keep: %s",
 				w.text, checkSpelling(near)))
 		case lacks:
 			warnings = append(warnings, fmt.Sprintf("the source's newest schema has no field %s: check its spelling and letter case", w.text))

@@ -26,6 +26,7 @@ var requiredEvents = []struct {
 		"epoch renewed", "sequence skipped", "transaction number reused", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
 		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
 		"late table result refused", "aborted record left out of a table", "column promoted", "row deleted",
+		"derived schema named",
 		"schema noted", "schema copied", "outside GUID copied", "id of another cluster copied", "hashes collide", "subject purged", "tags relayed",
 		"mirrored", "stale row", "mirror merged", "mirror restored", "mirror trimmed", "filter changed",
 		"bypass of a filter refused", "misfit counted", "sieve full", "sieve stopped",
