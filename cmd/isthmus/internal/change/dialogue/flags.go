@@ -53,7 +53,7 @@ func (c *CopyFlags) allow(p *planner.Plan, samples map[string]planner.Sample) er
 		return fmt.Errorf("\nThe partner has a filter, and this shows more: %s. If that is meant, add --widen-filters", p.Widens)
 	case p.LosesForGood && !c.deleteRecords:
 		return errors.New("\nThis deletes records that can't be copied again. If that is meant, add --delete-records")
-	case p.DeletesRecords && misspelt && !c.deleteRecords:
+	case (p.DeletesRecords || p.CopiesAgain) && misspelt && !c.deleteRecords:
 		return errors.New("\nThe filter looks misspelt, and records would be deleted. If it is right, add --delete-records")
 	}
 	return nil

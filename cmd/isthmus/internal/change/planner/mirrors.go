@@ -254,7 +254,7 @@ func (p *Plan) planChange(ctx context.Context, m mirrortext.Mirror, change *cont
 		text += ", and it starts at " + start.String()
 		p.warn("This deletes the records of %s before %s.", m.Topic, start)
 	}
-	p.DeletesRecords = p.DeletesRecords || p.LosesForGood
+	p.DeletesRecords, p.CopiesAgain = p.DeletesRecords || p.LosesForGood, p.CopiesAgain || (old.Copied && !unjoined && m.Bytes > 0)
 	if sentences := old.Sentences(); (refilters || old.Copied) && (!unjoined || len(old.Losses) > 0) {
 		p.warn("%s", strings.Join(sentences, " "))
 	}

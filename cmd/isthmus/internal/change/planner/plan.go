@@ -37,6 +37,7 @@ type Plan struct {
 	// What a script must allow.
 	DeletesRecords bool   // of a mirror that the partner may have begun to read
 	LosesForGood   bool   // and the mirror or its table stays without them
+	CopiesAgain    bool   // such a mirror. Its readers skip the old records that no longer pass
 	Widens         string // how the partner will learn more of a topic than now
 	DropsFilter    bool   // it will get all of its rows, or all of its fields
 	NeedsYes       bool   // a role is sure to be created, which released commands have always asked about

@@ -108,56 +108,24 @@ func Explain(ctx context.Context, c *client.Client, losses ...*Loss) (texts []st
 	if err != nil {
 		return nil, err
 	}
-	stops, stopped, err := stoppedMirrors(ctx, c, mirrors, losses)
-	if err != nil {
-		return nil, err
-	}
 	for _, l := range losses[:min(len(losses), cli.MaxNotes)] {
 		text, err := l.explain(ctx, c)
 		if err != nil {
 			return nil, err
 		}
 		_, copies := mirrortext.Around(mirrors, l.name)
-		if l.ms < 0 && l.bytes < 0 { // compaction alone takes nothing from a mirror that it stops
-			copies = slices.DeleteFunc(copies, func(m mirrortext.Mirror) bool { return stopped[m.Topic] })
-		}
 		if len(copies) > 0 && !l.table && !l.alone {
 			text += fmt.Sprintf(". Its mirrors lose them too (%s, such as %s)", words.CountOf(int64(len(copies)), "mirror"), copies[0].Topic)
+		}
+		if l.turnsOn && slices.ContainsFunc(copies, func(m mirrortext.Mirror) bool { return m.Filter != nil && m.State == mirrortext.Following }) {
+			text += ". Its filtered mirrors are copied again, and their new records wait until then"
 		}
 		texts = append(texts, text)
 	}
 	if more := len(losses) - len(texts); more > 0 {
 		texts = append(texts, fmt.Sprintf("the records that %s would delete were not counted", words.CountOf(int64(more), "further change")))
 	}
-	return append(texts, stops...), nil
-}
-
-// stoppedMirrors returns a sentence for each loss that stops mirrors by turning compaction on. stopped has those mirrors, and their mirrors.
-func stoppedMirrors(ctx context.Context, c *client.Client, mirrors []mirrortext.Mirror, losses []*Loss) (texts []string, stopped map[string]bool, err error) {
-	if len(mirrors) == 0 || !slices.ContainsFunc(losses, func(l *Loss) bool { return l.turnsOn }) {
-		return nil, nil, nil
-	}
-	listed, err := c.ListMirrors(ctx, "")
-	filtered, stopped := map[string]bool{}, map[string]bool{}
-	for _, x := range listed.GetMirrors() { // a filter that was removed counts too
-		filtered[x.GetTopic()] = x.GetMirror().GetVersion() > 1 || x.GetMirror().GetSettings().GetFilter() != nil
-	}
-	for _, l := range losses {
-		var names []string
-		_, copies := mirrortext.Around(mirrors, l.name)
-		for _, m := range copies {
-			if !l.turnsOn || m.State != mirrortext.Following || stopped[m.Source] {
-				stopped[m.Topic] = l.turnsOn || stopped[m.Topic] // the change doesn't reach it
-			} else if filtered[m.Topic] {
-				stopped[m.Topic], names = true, append(names, m.Topic)
-			}
-		}
-		if len(names) > 0 {
-			texts = append(texts, fmt.Sprintf("compaction of topic %s would stop its filtered mirrors for good: %s. They would keep their records, and get "+
-				"no more records or deletions. Their readers would need new mirrors", l.name, strings.Join(names, ", ")))
-		}
-	}
-	return texts, stopped, err
+	return texts, nil
 }
 
 func (l *Loss) explain(ctx context.Context, c *client.Client) (string, error) {
