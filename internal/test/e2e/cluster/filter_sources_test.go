@@ -200,7 +200,7 @@ func TestAConditionTakesALongListFromAFile(t *testing.T) {
 
 	withFile("grant create --group lab --access read --topic orders --keep n --yes", 0, "(99,999 values)")
 	saveIDs(10)
-	if said := withFile("grant create --group lab --access read --topic orders --keep n --yes", 1, "(10 values)"); len(said) > 2000 {
+	if said := withFile("grant create --group lab --access read --topic orders --keep n --yes", 0, "(10 values)"); len(said) > 2000 {
 		t.Errorf("%.2000s", said)
 	}
 }

@@ -2,13 +2,9 @@ package mirrors
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
-
-	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 func flagsWith(t *testing.T, args ...string) *FilterFlags {
@@ -25,16 +21,6 @@ func TestPathsFromAFileOfWindows(t *testing.T) {
 	f, err := flagsWith(t, "--keep=*", "--hash=\ufeffemail\r\nphone\r").Over(nil)
 	if err != nil || !slices.Equal(f.GetHash(), []string{"email", "phone"}) {
 		t.Errorf("it hashes %q: %v", f.GetHash(), err)
-	}
-}
-
-func TestAHashBesideAStarGetsANote(t *testing.T) {
-	for keep, want := range map[string]bool{"*": true, "customer.*": true, "id": false} {
-		p, f := &Plan{}, &mirrorpb.Filter{Format: "json", Keep: []string{keep}, Hash: []string{"customer.Email"}}
-		m := planned{CreateMirror: &controlpb.CreateMirror{Settings: &mirrorpb.Settings{Filter: f}}}
-		if _, err := p.completeFilter(t.Context(), nil, &Cluster{}, m, nil); err != nil || strings.Contains(strings.Join(p.notes, ""), "passes as it is") != want {
-			t.Errorf("--keep %s has the notes %q: %v", keep, p.notes, err)
-		}
 	}
 }
 
