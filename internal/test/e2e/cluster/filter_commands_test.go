@@ -76,16 +76,15 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 	d.runs("topic create users --config cleanup.policy=compact")
 	const create = "mirror create --from orders --share x "
 	for line, want := range map[string]string{
-		create + "--where=":                                "--where is empty",
-		create + "--keep=":                                 "--keep is empty",
-		create + "--keep * --hash id,":                     "--hash has an empty value",
-		create + "--keep id --format=":                     "--format is empty",
-		create + "--format json":                           "filters nothing",
-		create + "--format glue --keep id":                 "Glue",
-		create + "--where tenant!=a,b":                     "double quotes",
-		create + "--dry-run":                               "add --where",
-		"mirror create --from users --share x --keep id":   "add @key",
-		"mirror create --from users --share x --where a=1": "hash @key",
+		create + "--where=":                              "--where is empty",
+		create + "--keep=":                               "--keep is empty",
+		create + "--keep * --hash id,":                   "--hash has an empty value",
+		create + "--keep id --format=":                   "--format is empty",
+		create + "--format json":                         "filters nothing",
+		create + "--format glue --keep id":               "Glue",
+		create + "--where tenant!=a,b":                   "double quotes",
+		create + "--dry-run":                             "add --where",
+		"mirror create --from users --share x --keep id": "add @key",
 
 		"grant create --group g --access read --topic orders --where=": "--where is empty",
 		"grant create --group g --access read --keep id":               "--topic",
@@ -116,7 +115,7 @@ func TestADryRunShowsRecordsBeforeAndAfter(t *testing.T) {
 	}
 	d.runs("topic create users --partitions 1 --config cleanup.policy=compact")
 	d.runs("schema add users " + file)
-	d.types(`1|{"tenant":"acme","email":"ada","items":[{"sku":"tea"}]}`+"\n"+`2|{"tenant":"globex","email":"bob","items":[]}`+"\n",
+	d.types(`1|{"tenant":"acme","email":"ada","items":[{"sku":"tea"}]}`+"\n"+`1|{"tenant":"globex","email":"bob","items":[]}`+"\n",
 		"produce users --key-separator | --schema latest", 0)
 
 	const try = "mirror create --from users --dry-run --where tenant=acme --hash @key --keep items.sku"

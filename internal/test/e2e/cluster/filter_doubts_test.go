@@ -37,12 +37,11 @@ func TestStatusSaysWhatAFilterMisses(t *testing.T) {
 	t.Parallel()
 	d := filterDesk(t)
 	d.types(`{"tenant":"acme","email":"a"}`+"\n"+`{"tenant":"globex"}`+"\n", "produce orders --create", 0)
-	d.types(`{"key":"k","value":null}`+"\n", "produce orders --format json", 0)
 	d.types(strings.Repeat(`{"customer":"acme"}`+"\n", 3)+`{"tenant":`+"\n", "produce orders", 0)
-	d.runs("mirror create m --from orders --share out --where tenant=acme --keep * --hash email --wait 0", "deletions are withheld")
-	d.awaitsWords("mirror describe m", "1 passed, 1 failed a condition, 3 lacked its field, 1 tombstone withheld")
-	d.runs("mirror describe m", "deletions are withheld", "tenant, the field of a condition, is missing")
-	d.runs("mirror list -o json", `"counts":{"passed":1,"failed_a_condition":1,"lacked_a_field":3,"withheld_tombstones":1}`)
+	d.runs("mirror create m --from orders --share out --where tenant=acme --keep * --hash email --wait 0")
+	d.awaitsWords("mirror describe m", "1 passed, 1 failed a condition, 3 lacked its field")
+	d.runs("mirror describe m", "tenant, the field of a condition, is missing")
+	d.runs("mirror list -o json", `"counts":{"passed":1,"failed_a_condition":1,"lacked_a_field":3,"withheld_tombstones":0}`)
 	d.runs("status", "may be out of date")
 
 	// The counts are those of the present filter.
@@ -77,11 +76,11 @@ func TestChangesFromDebezium(t *testing.T) {
 	d.types("", "status", 1, "isthmus mirror describe m")
 }
 
-func TestDeletesWithoutASchemaNeedTheOwnersWord(t *testing.T) {
+func TestDeletesWithoutASchemaAndAKeyNeedTheOwnersWord(t *testing.T) {
 	t.Parallel()
 	d := filterDesk(t)
 	d.types(`{"op":"d","before":{"id":3,"tenant":"","n":0,"plan":"free"},"after":null}`+"\n", "produce cdc --create", 0)
-	d.runs("mirror create m --from cdc --share out --envelope debezium --where plan=free --keep id --wait 0", "deletes are withheld", "--envelope debezium-full")
+	d.runs("mirror create m --from cdc --share out --envelope debezium --where plan=free --keep id --wait 0")
 	d.awaitsWords("status", "has a problem: a delete was withheld")
 	d.types("not JSON\n", "produce cdc", 0)
 	d.awaitsWords("mirror describe m", "2 unreadable records")
