@@ -9,7 +9,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // deleteProblem says why deletes don't reach the readers of a mirror as they should, and what helps. It returns "" if they do.
@@ -26,17 +25,19 @@ func deleteProblem(st *control.State, x *mirrorpb.Status, rules *filter.Rules) s
 		return fmt.Sprintf("the mirror's keys, by which deletes pass, don't fit into its agents: raise --memory in group %s, or add agents", group)
 	case mirrorpb.KeyLack_KEY_LACK_UNSPECIFIED:
 	}
-	if x.GetCounts().GetDeletes() == 0 {
+	// Version 0.6 has also counted the tombstones of Debezium, whose readers get the change before each.
+	t, _ := st.TopicByName(x.GetTopic())
+	if x.GetCounts().GetDeletes() == 0 || (f.GetEnvelope() != "" && !t.Config.Cleanup.Keyed()) {
 		return ""
 	}
 	lostKeys := slices.ContainsFunc(x.GetPartitions(), func(p *mirrorpb.PartitionStatus) bool {
 		at := p.GetPosition()
-		return at.GetCounts().GetDeletes() > 0 && st.HasLostKeys(topic.ID(x.GetMirror().GetTopicId()), at.GetIndex())
+		return at.GetCounts().GetDeletes() > 0 && st.HasLostKeys(t.ID, at.GetIndex())
 	})
 	alter := "isthmus mirror alter " + x.GetTopic()
 	switch {
 	case rules.Of(keyPart) == nil:
-		return "readers keep deleted rows, because a delete needs its key. If they may have the keys, run: " + alter + listFlag("--keep", append(slices.Clip(f.GetKeep()), "@key"))
+		return "readers may keep deleted rows, because a delete needs its key. Hash @key, or show it: " + alter + listFlag("--keep", append(slices.Clip(f.GetKeep()), "@key"))
 	case lostKeys && rules.Shows(keyPart):
 		return "readers may keep deleted rows whose records have left the mirror. With hashed keys, all such deletes pass: " + alter + hashKeyFlags(f)
 	}

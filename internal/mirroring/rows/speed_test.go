@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
+	"strconv"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,7 +30,7 @@ func orPanic[T any](value T, err error) T {
 }
 
 // BenchmarkSift filters 2,000 orders in one batch. Half of them pass, with two fields kept and one hashed. The orders have keys,
-// which pass. With keys to remember, all are new to a mirror that has a million.
+// which pass. With keys to remember, those that pass are new to a mirror that has a million.
 func BenchmarkSift(b *testing.B) {
 	for _, x := range [][2]string{
 		{schema.JSON, ""},
@@ -50,7 +52,6 @@ func BenchmarkSift(b *testing.B) {
 			}
 			pairs = append(pairs, recordtest.Pair{Key: fmt.Sprint("order-", i), Value: string(value)})
 		}
-		answer := &kmsg.FetchResponseTopicPartition{RecordBatches: recordtest.Batch(recordtest.Options{Codec: record.CodecZstd, Pairs: pairs})}
 		checker := record.NewChecker(8<<20, 1)
 		config := rows.Config{Filter: orPanic(filter.New(orPanic(filter.Parse(settings)), []byte("key"), false))}
 		cache := derived.NewCache(func(context.Context, schema.Tag, *formats.Schema, *formats.Schema) (int32, error) {
@@ -62,15 +63,63 @@ func BenchmarkSift(b *testing.B) {
 				return cache.Get(b.Context(), f, s, d)
 			},
 		}
-		b.Run(x[0], func(b *testing.B) {
-			for b.Loop() {
-				builder := rows.NewBuilder(config)
-				sieve := builder.Sieve(1 << 30)
-				rows.Sift(answer, []*rows.Sieve{sieve}, checker, schemas, func() {})
-				if _, err := builder.AddSifted(sieve); err != nil || builder.Take()[0].Batches[0].NumRecords() != 1000 {
-					b.Fatal(err)
+		for _, name := range []string{x[0], x[0] + "-keys"} {
+			b.Run(name, func(b *testing.B) {
+				if config.From, config.Keys = 0, nil; name != x[0] {
+					config.Keys = keysOf(b, 1_000_000, func(int64) bool { return true })
 				}
-			}
+				for b.Loop() {
+					b.StopTimer()
+					for i := range pairs {
+						pairs[i].Key = fmt.Sprint("order-", config.From+int64(i))
+					}
+					batch := recordtest.Batch(recordtest.Options{Codec: record.CodecZstd, Pairs: pairs, BaseOffset: config.From})
+					b.StartTimer()
+					builder := rows.NewBuilder(config)
+					sieve := builder.Sieve(1 << 30)
+					rows.Sift(&kmsg.FetchResponseTopicPartition{RecordBatches: batch}, []*rows.Sieve{sieve}, checker, schemas, func() {})
+					if _, err := builder.AddSifted(sieve); err != nil || builder.Take()[0].Batches[0].NumRecords() != 1000 {
+						b.Fatal(err)
+					}
+					if config.From = builder.Next(); config.Keys != nil {
+						config.Keys.Placed(config.From)
+					}
+				}
+			})
+		}
+	}
+}
+
+// keysOf returns the keys of a mirror that has a number of them.
+func keysOf(b *testing.B, n int64, reserve func(int64) bool) *rows.Keys {
+	keys, checker, pairs := rows.NewKeys([16]byte{}, reserve), record.NewChecker(8<<20, 1), make([]recordtest.Pair, 1000)
+	replay := keys.Replay(0, &mirrorpb.Bounds{End: n})
+	for base := int64(0); base < n; base += int64(len(pairs)) {
+		for i := range pairs {
+			pairs[i] = recordtest.Pair{Key: strconv.FormatInt(base+int64(i), 10), Value: "{}"}
+		}
+		if err := replay.Add(recordtest.Batch(recordtest.Options{Pairs: pairs}), base, checker); err != nil {
+			b.Fatal(err)
+		}
+	}
+	replay.Finish(0)
+	return keys
+}
+
+// BenchmarkTenMillionKeys reports their memory in one partition: on the heap, as it is counted, and at most while the table grows.
+func BenchmarkTenMillionKeys(b *testing.B) {
+	for b.Loop() {
+		var held, most int64
+		keys := keysOf(b, 10_000_000, func(bytes int64) bool {
+			held, most = held+bytes, max(most, held+bytes)
+			return true
 		})
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		runtime.KeepAlive(keys)
+		b.ReportMetric(float64(stats.HeapAlloc)/1e6, "heap-MB")
+		b.ReportMetric(float64(held)/1e6, "counted-MB")
+		b.ReportMetric(float64(most)/1e6, "peak-MB")
 	}
 }

@@ -234,7 +234,7 @@ func (p *filterForm) describe() []string {
 		lines[0] = "Only records pass for which this holds: " + strings.Join(p.where, ", and ")
 	}
 	if p.Envelope != "" {
-		deletes := "A delete is withheld if Debezium may have made up the values that the conditions are about."
+		deletes := "If Debezium may have made up the old row of a delete, readers get a tombstone for it, provided that the key passes."
 		if strings.EqualFold(strings.TrimSpace(p.Envelope), rules.DebeziumFull) {
 			deletes = "You say that the table has REPLICA IDENTITY FULL. If it doesn't, readers may get the keys of other rows."
 		}
