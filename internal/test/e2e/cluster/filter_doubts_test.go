@@ -45,10 +45,8 @@ func TestStatusSaysWhatAFilterMisses(t *testing.T) {
 	d.runs("status", "may be out of date")
 
 	// The counts are those of the present filter.
-	d.runs("mirror alter m --remove-filter --keep email --hash emial --yes")
-	if said := d.runs("mirror describe m", "not counted yet"); strings.Contains(said, "deletions") {
-		t.Error(said)
-	}
+	d.runs("mirror alter m --remove-filter --keep email --hash emial --trim --yes")
+	d.runs("mirror describe m", "not counted yet")
 	d.types(`{"email":"a"}`+"\n", "produce orders", 0)
 	d.awaitsWords("mirror describe m", "1 passed, 0 failed")
 	d.types("", "status", 1, "has a problem", "emial")
@@ -86,7 +84,7 @@ func TestDeletesWithoutASchemaAndAKeyNeedTheOwnersWord(t *testing.T) {
 	d.awaitsWords("mirror describe m", "2 unreadable records")
 	d.types("", "status", 1, "a delete was withheld earlier")
 	d.types("", "mirror alter m --envelope debezium-full", 1, "whole old rows", "--yes")
-	d.runs("mirror alter m --envelope debezium-full --yes")
+	d.runs("mirror alter m --envelope debezium-full --trim --yes") // or else it would copy the made-up row, since nothing has passed
 	d.types(`{"op":"d","before":{"id":4,"tenant":"a","n":1,"plan":"free"},"after":null}`+"\n", "produce cdc", 0)
 	d.awaitsWords("consume m", `"id":4`)
 	if got := d.runs("consume m"); strings.Contains(got, `"id":3`) {
