@@ -102,8 +102,15 @@ func FillLists(f *mirrorpb.Filter, known []*mirrorpb.List) {
 	}
 }
 
-// CheckLists refuses a filter that lacks the values of a list, or has others than the name stands for.
+// CheckLists refuses a filter with too many values, and one that lacks those of a list or has others than the name stands for.
 func CheckLists(f *mirrorpb.Filter) error {
+	if len(strings.Join(f.GetWhere(), "")) > mirroring.MaxFilterBytes {
+		return fmt.Errorf("where: the conditions have more than %d KiB: put the values into a file, one in each line, and write 'FIELD in file ids.txt'",
+			mirroring.MaxFilterBytes>>10)
+	}
+	if values, bytes := mirroring.ListSize(f); values > mirroring.MaxListValues || bytes > mirroring.MaxListBytes {
+		return fmt.Errorf("where: the lists have more than %d values or %d MiB together, which is the limit", mirroring.MaxListValues, mirroring.MaxListBytes>>20)
+	}
 	for _, l := range NamedLists(f.GetWhere(), f.GetLists()...) {
 		if l.GetValues() == "" {
 			return fmt.Errorf("where: the mirror doesn't have the list %s: name its file, as in 'FIELD in file ids.txt'", l.GetName())
@@ -119,10 +126,6 @@ func CheckLists(f *mirrorpb.Filter) error {
 func ParseCondition(text string, lists ...*mirrorpb.List) (field.Condition, error) {
 	if parts := inList.FindStringSubmatch(text); parts != nil {
 		return field.InList(parts[1], parts[2], ValuesOf(parts[2], lists))
-	}
-	if len(text) > mirroring.MaxFilterBytes {
-		return field.Condition{}, fmt.Errorf("a condition has more than %d KiB: put its values into a file, one in each line, and write 'FIELD in file ids.txt'",
-			mirroring.MaxFilterBytes>>10)
 	}
 	if inFile.MatchString(text) { // the console must not read the files of its machine
 		return field.Condition{}, errors.New("only the command line and isthmus apply read values from a file")
