@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 func flagsWith(t *testing.T, args ...string) *FilterFlags {

@@ -173,7 +173,7 @@ func (m Mirror) NothingPassed() string {
 	}
 	check := "the spelling and the letter case"
 	if c.Failed+c.Lacking == 0 {
-		check = "that the values have the filter's --format"
+		check = "that the values have the format and the types that the filter expects"
 	}
 	remedy := "Then correct it with isthmus mirror alter, which copies these records again"
 	if group := m.Partner(); group != "" {
