@@ -61,6 +61,16 @@ func TestAPartnerGetsItsOwnDeletesAndNoOthers(t *testing.T) {
 	d := deskWithRealAccount(t)
 	startAccounts(d, "playground --accounts shop,acme")
 	shop, acme := d.playing("shop"), d.playing("acme")
+	var grants []struct{ Name, Share, Access string }
+	if err := json.Unmarshal([]byte(shop.runs("grant list --group shop -o json")), &grants); err != nil {
+		t.Fatal(err)
+	}
+	shop.runs("grant create own --group shop --access read --share default")
+	for _, g := range grants {
+		if g.Share == "*" && (g.Access == "fetch" || g.Access == "table") { // in a playground, the group that copies reads all shares
+			shop.runs("grant delete " + g.Name)
+		}
+	}
 	shop.runs("topic create users --partitions 1 --config cleanup.policy=compact")
 	shop.runs("topic create orders --partitions 1")
 	shop.writesRows("users", "a=acme b=acme c=acme")
@@ -73,11 +83,11 @@ func TestAPartnerGetsItsOwnDeletesAndNoOthers(t *testing.T) {
 	shop.writesRows("users", "x=globex b=globex b=bolt -x -a -b d=acme")
 	acme.awaitsKeys("users-for-acme", "a b c -b -a d")
 	shop.runs("mirror describe users-for-acme -o json", `"readers":["acme"]`, `"withheld_tombstones":0`)
+	shop.types("", "consume users-for-acme", 1)
 	shop.runs("status")
 
 	// A mirror of version 0.6 has no such role.
-	group := regexp.MustCompile(`"group":"([^"]*)"`).FindStringSubmatch(shop.runs("mirror describe orders-for-acme -o json"))[1]
-	shop.runs("share alter for-acme --remove-role " + group + "/fetch")
+	shop.runs("share alter for-acme --remove-role shop/fetch")
 	shop.writesRows("orders", "-x -a e=acme")
 	acme.awaitsKeys("orders-for-acme", "a e")
 	shop.pastesFix("orders-for-acme", "the bucket refuses them", "")
