@@ -74,6 +74,9 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 		return "", "", err
 	}
 	if creation := plan.Creation(p.O, p.talk(), &p.Result.Made); len(creation) > 0 {
+		if err := p.previewKeysRole(ctx, m); err != nil {
+			return "", "", err
+		}
 		p.add(creatingMirrors, p.checked(creation[0]))
 		p.Mirrors = append(p.Mirrors, Mirror{Name: name, Source: g.Topic, Filter: m.Filter.Proto(), Created: true})
 		return name, share, nil

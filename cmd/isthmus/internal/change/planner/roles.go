@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloud/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 	"github.com/isthmusdata/isthmus/control/access"
@@ -202,4 +203,15 @@ func (p *Plan) countRole(group string, u roleUse) {
 	if arn, _ := p.was.Reach.Role(group, u.share, u.access); arn != "" {
 		p.rewritten++
 	}
+}
+
+// previewKeysRole counts the role with which the group that copies a new mirror reads its keys. That role is set after the command.
+func (p *Plan) previewKeysRole(ctx context.Context, m mirrortext.Mirror) error {
+	_, writesByRole := p.next.Reach.Role(m.Group, m.Share, controlpb.RoleProduce)
+	if _, named := p.next.Reach.Role(m.Group, m.Share, grants.Fetch); named || !writesByRole || !m.NeedsKeys() {
+		return nil
+	}
+	p.assume(p.Facts().WithRole(m.Share, client.ShareRole{Group: m.Group, Role: grants.Fetch}))
+	_, err := p.previewRole(ctx, p.Cloud.ForWorkers(), m.Group, roleUse{m.Share, grants.Fetch})
+	return err
 }
