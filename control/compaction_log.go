@@ -42,7 +42,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	}
 	// Count the index entries in uncompacted segments. If there are many, they must be merged before a log compaction reads them: such a
 	// segment mixes many partitions, and each partition would need its own requests to the bucket.
-	fresh := 0
+	fresh, needed := 0, s.neededByMirrors(at, v.now)
 	for e := range v.entries.from(s, at, 0, visited) {
 		if e.committed > settled {
 			break
@@ -56,7 +56,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 			// A log compaction stops before recent index entries, entries that must be merged first, and open transactions, which may still abort.
 			break
 		}
-		if s.tableNeeds(at, e, v.now) {
+		if s.tableNeeds(at, e, v.now) || e.end() > needed {
 			break
 		}
 		if s.index.isQuarantined(v.entries.p, e) {

@@ -62,7 +62,7 @@ func (s *State) firstWaiting(share string, visited func(int)) (group, name strin
 // tooOldToCopy says why a group's older agents can't copy a mirror, or returns "". They would blame a grant.
 func (s *State) tooOldToCopy(group string, mirror, source *topicEntry) string {
 	if s.mirrors.of(mirror.topic.ID).GetAgentLevel() > 0 && s.LastLoginIsOlder(group) {
-		return fmt.Sprintf("its filter or start needs version 0.7: upgrade the agents of group %s", group)
+		return fmt.Sprintf("its filter, its start or copying it again needs version 0.7: upgrade the agents of group %s", group)
 	}
 	for _, t := range []*topicEntry{mirror, source} {
 		if t != nil && s.Encrypted(t.topic.Share) && s.LastLoginIsOlder(group) {

@@ -455,23 +455,27 @@ func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 	c.trim(m, t, ends, r)
 }
 
-// trim deletes a mirror's records before an offset in some partitions.
+// trim deletes a mirror's records before an offset in some partitions, and records that in the audit.
 func (c mirrorChange) trim(m *mirrorpb.Mirror, t *topicEntry, ends []*controlpb.LogStart, r *Result) {
-	sourceStarts := c.s.offsetsOf(t, (*mirrorpb.Position).GetSourceStart)
 	var removed int64
 	for _, x := range ends {
 		p := c.s.index.partitions.At(t.slots[x.GetIndex()])
 		removed += max(min(x.GetOffset(), p.shownEnd())-p.logStart, 0)
 	}
-	c.s.keepDeleted(t.topic.ID, ends)
-	c.s.followStarts(m, t, ends, byTrim, r)
-	// followStarts, which deleted the mirror's records, also raised the stored log starts of the source. Undo that: the source is unchanged.
-	for i, start := range sourceStarts {
-		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start.GetOffset() })
-	}
+	c.s.deleteBefore(m, t, ends, r)
 	e := access.TopicEvent(c.by, &t.topic, describeTrim(t.topic.Name, ends))
 	e.Records = removed
 	c.s.access.Record(e)
+}
+
+func (s *State) deleteBefore(m *mirrorpb.Mirror, t *topicEntry, ends []*controlpb.LogStart, r *Result) {
+	sourceStarts := s.offsetsOf(t, (*mirrorpb.Position).GetSourceStart)
+	s.keepDeleted(t.topic.ID, ends)
+	s.followStarts(m, t, ends, byTrim, r)
+	// followStarts, which deleted the mirror's records, also raised the stored log starts of the source. Undo that: the source is unchanged.
+	for _, start := range sourceStarts {
+		s.mirrors.move(t.topic.ID, start.GetIndex(), func(at *mirrorpb.Position) { at.SourceStart = start.GetOffset() })
+	}
 }
 
 // delete deletes a mirror with its records. If the mirror was promoted, its topic stays, and agents just stop checking the former source

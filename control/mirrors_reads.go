@@ -88,6 +88,9 @@ func (s *State) MirrorStatus(r access.Rights, name string, now int64) *mirrorpb.
 	if source != nil && m.GetState() == following && s.copiesAgain(source) {
 		x.Delay = "its source is being copied again"
 	}
+	if m.GetState() == following && s.FollowsStop(t.topic.ID) && !s.lags(t) {
+		x.Delay = "its source has stopped, so its readers get an error at the end"
+	}
 	if s.paused(m, t) {
 		x.Paused, x.Fault = true, ""
 	}

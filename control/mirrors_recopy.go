@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -103,6 +104,11 @@ func (s *State) tableHasMore(m *mirrorpb.Mirror, t *topicEntry) bool {
 	return false
 }
 
+// cannotRebuildTable reports whether a mirror's table would lose rows by being rebuilt, or couldn't be created again.
+func (s *State) cannotRebuildTable(m *mirrorpb.Mirror, t *topicEntry) bool {
+	return s.tableHasMore(m, t) || (s.tables.of(t.topic.ID) != nil && s.roomForTable(t.topic.Share).Code != 0)
+}
+
 // compactedAfter reports whether log compaction may have removed records from an offset on, at a source of a mirror's partition.
 func (s *State) compactedAfter(m *mirrorpb.Mirror, t *topicEntry, index int, offset int64) bool {
 	source := s.sourceOf(m)
@@ -114,7 +120,7 @@ func (s *State) compactedAfter(m *mirrorpb.Mirror, t *topicEntry, index int, off
 
 // lostByHiding names what can't get its records back if a mirror and its mirrors hide something in the old ones.
 func (s *State) lostByHiding(m *mirrorpb.Mirror, t *topicEntry) (names []string) {
-	if s.tableHasMore(m, t) {
+	if s.cannotRebuildTable(m, t) {
 		names = append(names, "table "+t.topic.Name)
 	}
 	for next, t := range s.mirrorsOf(t.topic.ID) {
@@ -170,7 +176,10 @@ func (s *State) planOldRecords(m *mirrorpb.Mirror, t *topicEntry, q *controlpb.A
 			"isthmus mirror alter allows that with --history, or deletes them with --trim", name)
 	case old.hidden && len(losses) > 0 && !q.GetDeleteRows():
 		why = base.Refuse(kafka.PolicyViolation, "%s would lose records that can't be copied again: --delete-records allows that", losses[0])
-	case s.tables.of(t.topic.ID) != nil && (old.hidden || !s.tableHasMore(m, t)):
+	case s.LastLoginIsOlder(q.GetSettings().GetGroup()):
+		why = base.Refuse(kafka.UnsupportedVersion, "the agents of group %s are too old to copy mirror %s again: upgrade them to version 0.7 first, "+
+			"or delete the old records with isthmus mirror alter --trim", q.GetSettings().GetGroup(), name)
+	case s.tables.of(t.topic.ID) != nil && old.hidden:
 		why = s.roomForTable(t.topic.Share)
 	}
 	return old, why
@@ -179,7 +188,10 @@ func (s *State) planOldRecords(m *mirrorpb.Mirror, t *topicEntry, q *controlpb.A
 // copyAgain makes a mirror and its mirrors copy their sources again.
 func (c mirrorChange) copyAgain(m *mirrorpb.Mirror, t *topicEntry, hides bool, r *Result) {
 	s := c.s
-	s.rewind(m, t, hides, r)
+	rebuilds := hides || !s.cannotRebuildTable(m, t) // a table with rows that can't come back stays, unless they must be hidden
+	if s.rewind(m, t, hides, r); rebuilds {
+		s.rebuildTable(t, "the mirror that copies again")
+	}
 	for next, t := range s.mirrorsOf(t.topic.ID) {
 		switch {
 		case next.GetState() == following && !s.widened(t):
@@ -203,10 +215,8 @@ func (s *State) offsetsOf(t *topicEntry, of func(*mirrorpb.Position) int64) (off
 	return offsets
 }
 
-// rewind erases the records of one mirror, and lets it begin again like a new one. A table with rows that can't come back stays, unless
-// they must be hidden.
+// rewind erases the records of one mirror, and lets it begin again like a new one.
 func (s *State) rewind(m *mirrorpb.Mirror, t *topicEntry, hides bool, r *Result) {
-	keepsTable := !hides && s.tableHasMore(m, t)
 	m = proto.CloneOf(m)
 	m.Version++ // refuses the rows that agents have read so far
 	if m.CopiedAgain, m.KnowsOlder, m.AgentLevel = s.clock.StateTime, true, filterLevel; hides {
@@ -230,9 +240,6 @@ func (s *State) rewind(m *mirrorpb.Mirror, t *topicEntry, hides bool, r *Result)
 		r.Events = append(r.Events, segment.Event{Partition: topic.Partition{Topic: p.topic, Index: p.index}, Removed: true}) // agents forget its locations
 	}
 	s.putMirror(m)
-	if !keepsTable {
-		s.rebuildTable(t, "the mirror that copies again")
-	}
 	s.schemas.Refilter(t.topic.ID, true)
 	s.inheritSchemas(m, t) // if the source's schemas exceed the limits, the mirror's next row is refused
 }
@@ -247,6 +254,18 @@ func (s *State) jumpTo(p *partition, at *mirrorpb.Position, start int64) {
 		s.dropFirst(p)
 	}
 	p.end = start
+}
+
+// neededByMirrors returns the first offset that log compaction must leave alone, because a mirror has yet to copy it again. The mirror's
+// readers have those keys. If the mirror didn't get them back, its filter would withhold their deletes.
+func (s *State) neededByMirrors(at topic.Partition, now int64) int64 {
+	first := int64(math.MaxInt64)
+	for m, t := range s.mirrorsOf(at.Topic) {
+		if m.GetCopiedAgain() > now-compactionWait && int(at.Index) < len(t.slots) && s.index.partitions.At(t.slots[at.Index]).copiesAgain() {
+			first = min(first, s.mirrors.position(t.topic.ID, at.Index).GetNext())
+		}
+	}
+	return first
 }
 
 // reopen lets a partition's readers go on, with a gap up to its former end.
@@ -313,6 +332,9 @@ func (s *State) checkCompaction(id topic.ID) base.Status {
 			return base.Refuse(kafka.PolicyViolation, "a mirror of the topic can't be compacted, because %s: "+
 				"first run isthmus mirror alter MIRROR --history, with @key in --keep or --hash (isthmus mirror list)", why)
 		}
+		if _, filtered := s.ancestry(m); filtered && s.LastLoginIsOlder(m.GetSettings().GetGroup()) {
+			return base.Refuse(kafka.PolicyViolation, "a filtered mirror of the topic must copy it again: first upgrade the agents that mirror to version 0.7")
+		}
 		if why := s.checkCompaction(t.topic.ID); why.Code != 0 {
 			return why
 		}
@@ -321,7 +343,8 @@ func (s *State) checkCompaction(id topic.ID) base.Status {
 }
 
 // compactionBegins prepares a mirror for its source's compaction, and reports whether it still follows. In a compacted mirror, a record that
-// fails the filter deletes its key, and the earlier ones haven't. The caller visits the mirrors of the mirror.
+// fails the filter deletes its key, and the earlier ones haven't. Its table stays, because the source is about to lose rows. The
+// caller visits the mirrors of the mirror.
 func (s *State) compactionBegins(m *mirrorpb.Mirror, t *topicEntry, r *Result) bool {
 	if s.rules < base.RecopyRules {
 		if everFiltered(m) {

@@ -250,6 +250,8 @@ func TestOlderAgentsGetNoFilterOfTheNewRules(t *testing.T) {
 	b.ok(&controlpb.ElectCommand{Term: 2, Rules: Rules})
 	b.equal(len(b.Assignments(older, unpaced)), 1)
 	b.refused(b.altering("copy", narrower, "a"), "--history") // nobody knows whether 0.6 has widened it
+	b.refused(b.altering("copy", withHistory, "a"), "too old")
+	b.logIn("export", controlpb.RoleMirror)
 	b.ok(b.altering("copy", withHistory, "a"))
 	b.equal([]int{len(b.Assignments(older, unpaced)), len(b.Assignments(b.session, unpaced))}, "[0 1]")
 }
@@ -297,4 +299,33 @@ func TestAMirrorThatStartsNowStoresTheTime(t *testing.T) {
 	b.ok(b.change(&controlpb.AlterMirror{Topic: "copy", Settings: exportSettings(), Start: mirroring.StartNow}))
 	b.has("copy", "150 to 150, next 150, missed 0")
 	b.equal(b.MirrorOf(b.topic("copy").ID).GetStart(), b.now)
+}
+
+func TestI16TheEndOfAMirrorThatLagsIsNoStart(t *testing.T) {
+	b := newCopiedBed(t, Rules)
+	for name, start := range map[string]int64{"dated": 500, "now": mirroring.StartNow} {
+		c := b.creation(name, "copy", "more")
+		c.GetChange().GetCreate().Start = start
+		b.ok(c)
+	}
+	b.copies("copy", 10, 50, 50)
+	for _, name := range []string{"dated", "now"} {
+		for _, found := range []*mirrorpb.FoundStart{{Offset: 20, AtEnd: true}, {Offset: 40}} {
+			b.equal(b.first(name).GetPosition().GetSeeksStart(), true)
+			found.Time = b.MirrorOf(b.topic(name).ID).GetStart()
+			b.report(name, &mirrorpb.Progress{}, &mirrorpb.PartitionProgress{FoundStart: found})
+		}
+		b.has(name, "40 to 40, next 40, missed 0")
+		b.equal(b.first(name).GetPosition().GetSeeksStart(), false)
+	}
+}
+
+func TestLogCompactionWaitsWhileAMirrorCopiesAgain(t *testing.T) {
+	b := newCopiedBed(t, Rules)
+	waits := func(now int64) bool { return b.neededByMirrors(b.at("orders"), now) == 4 }
+	b.ok(b.altering("copy", narrower, "a"))
+	b.copies("copy", 0, 4, 4)
+	b.equal([]bool{waits(b.now), waits(b.now + compactionWait)}, "[true false]")
+	b.copies("copy", 4, 10, 10)
+	b.equal(b.neededByMirrors(b.at("orders"), b.now) > 100, true)
 }

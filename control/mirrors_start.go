@@ -54,7 +54,7 @@ func (s *State) startLater(q *controlpb.CreateMirror, n *newMirror) (why base.St
 	if q.GetStart() == mirroring.StartNow {
 		starts = ends
 	}
-	n.seeks = q.GetStart() > 0 && len(starts) == 0
+	n.seeks = q.GetStart() > 0 || (q.GetStart() == mirroring.StartNow && s.lags(n.source))
 	if len(starts) > 0 && s.rules < base.FilterRules {
 		return base.Refuse(kafka.UnsupportedVersion, "a mirror with a later start %s", base.NeedsUpgrade)
 	}
@@ -69,6 +69,25 @@ func (s *State) startLater(q *controlpb.CreateMirror, n *newMirror) (why base.St
 		n.starts[i].Offset = max(start, n.starts[i].GetOffset())
 	}
 	return base.Status{}
+}
+
+// lags reports whether a topic is a mirror that is known to lack records of its source. Its end is then no place to start from now on.
+func (s *State) lags(t *topicEntry) bool {
+	if t == nil || s.mirrors.of(t.topic.ID).GetState() != following {
+		return false
+	}
+	source := s.sourceOf(s.mirrors.of(t.topic.ID))
+	for i := range t.topic.Partitions {
+		at := s.mirrors.position(t.topic.ID, i)
+		end := mirroring.KnownEnd(at)
+		if source != nil {
+			end = s.index.partitions.At(source.slots[i]).shownStable()
+		}
+		if at.GetSeeksStart() || at.GetNext() < end {
+			return true
+		}
+	}
+	return s.lags(source)
 }
 
 // checkStart returns the later start that a change gives a mirror, or 0 if its start stays.
@@ -92,7 +111,7 @@ func (c mirrorChange) moveStart(t *topicEntry, start int64, now bool, r *Result)
 	m.Start = start
 	s.recordMirror(c.by, m, "alter mirror %s: start at %s", t.topic.Name, base.FormatTime(start))
 	source := s.sourceOf(m)
-	if !now || source == nil {
+	if !now || source == nil || s.lags(source) {
 		s.seekStart(m, t, r)
 		return
 	}
@@ -119,26 +138,43 @@ func (s *State) seeksStart(at topic.Partition) bool {
 	return s.mirrors.readOnly(at.Topic).GetStart() != 0 && s.mirrors.position(at.Topic, at.Index).GetSeeksStart()
 }
 
-// startIsNews reports whether an agent has found the start that a mirror's partition waits for.
+// waitsForAgents reports whether some offsets of a mirror's partition can't be read until its agents have copied them, or found its start.
+func (s *State) waitsForAgents(p *partition) bool {
+	return p.copiesAgain() || s.seeksStart(topic.Partition{Topic: p.topic, Index: p.index})
+}
+
+// endsSearch reports whether what an agent has found is a mirror's start for good. The end of a source that is a mirror itself is not: older
+// records may be on their way to it.
+func (s *State) endsSearch(m *mirrorpb.Mirror, found *mirrorpb.FoundStart) bool {
+	source := s.sourceOf(m)
+	return !found.GetAtEnd() || source == nil || s.mirrors.of(source.topic.ID).GetState() != following
+}
+
+// startIsNews reports whether an agent has found the start that a mirror's partition waits for, or has got further towards it.
 func (s *State) startIsNews(m *mirrorpb.Mirror, at *mirrorpb.Position, found *mirrorpb.FoundStart) bool {
 	end := int64(maxMirrorOffset)
 	if source := s.sourceOf(m); source != nil {
 		end = s.index.partitions.At(source.slots[at.GetIndex()]).shownEnd()
 	}
-	return at.GetSeeksStart() && found.GetTime() == m.GetStart() && found.GetOffset() >= 0 && found.GetOffset() <= end
+	valid := at.GetSeeksStart() && found.GetTime() == m.GetStart() && found.GetOffset() >= 0 && found.GetOffset() <= end
+	return valid && (s.endsSearch(m, found) || found.GetOffset() > at.GetTrimmed())
 }
 
-// startsFound deletes what a mirror has before the offsets that an agent has found, and lets those partitions copy.
+// startsFound deletes what a mirror has before the offsets that an agent has found, and lets the partitions copy whose search is over.
 func (s *State) startsFound(m *mirrorpb.Mirror, t *topicEntry, partitions []*mirrorpb.PartitionProgress, r *Result) {
 	var starts []*controlpb.LogStart
+	loses := false
 	for _, p := range partitions {
 		if found := p.GetFoundStart(); found != nil && s.mirrors.position(t.topic.ID, p.GetIndex()).GetSeeksStart() {
-			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.SeeksStart = false })
+			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.SeeksStart = !s.endsSearch(m, found) })
 			starts = append(starts, &controlpb.LogStart{Index: p.GetIndex(), Offset: found.GetOffset()})
+			loses = loses || s.index.partitions.At(t.slots[p.GetIndex()]).bytes > 0
 		}
 	}
-	if len(starts) > 0 {
+	if loses {
 		mirrorChange{s: s, by: authorOf(m)}.trim(m, t, starts, r)
+	} else if len(starts) > 0 {
+		s.deleteBefore(m, t, starts, r)
 	}
 }
 

@@ -19,6 +19,13 @@ func (s *State) FollowsStop(id topic.ID) bool {
 	return m.GetState() == stopped
 }
 
+// TellsOfStop reports whether an agent's watch must say that a partition follows a stop. An agent of 0.6 takes that for a removal, and watches
+// again unless a read at the end is refused. So it is told only once that is so, or it would spin.
+func (s *State) TellsOfStop(session uint64, at topic.Partition) bool {
+	x, known := s.sessions.byID.Get(session)
+	return s.FollowsStop(at.Topic) && ((known && x.level >= filterLevel) || s.getsNoMore(at))
+}
+
 // getsNoMore reports whether a stop keeps a partition from getting more records.
 func (s *State) getsNoMore(at topic.Partition) bool {
 	m := s.mirrors.of(at.Topic)

@@ -19,7 +19,7 @@ func TestReadersOfAStoppedMirrorAndOfItsMirrorsGetAnErrorAtTheEnd(t *testing.T) 
 	b := newKafkaBed(t, nil)
 	b.ok(b.change(&controlpb.CreateMirror{Topic: "second", Source: "carts", Share: "more", Settings: exportSettings()}))
 	b.equal(b.write("second", 4, spanOf(0, 0, 4, 4)), 0)
-	b.equal([]any{b.codeAt("carts", 10), b.FollowsStop(b.topic("second").ID)}, "[0 false]")
+	b.equal([]any{b.codeAt("carts", 10), b.TellsOfStop(b.session, b.at("second"))}, "[0 false]")
 
 	stop := &mirrorpb.Progress{TopicId: b.id("carts"), Stop: "gone"}
 	told := map[topic.ID]bool{}

@@ -153,8 +153,8 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 	if x.config.ReadCommitted {
 		end = p.shownStable()
 	}
-	acquires := asked.GetAcquire() && !p.copiesAgain() // locks would expire, and count as failed deliveries
-	if q.Start == noStart && acquires {
+	waits := x.state.waitsForAgents(p) // locks would expire, and count as failed deliveries
+	if q.Start == noStart && asked.GetAcquire() && (!waits || !x.config.Reset.ByDuration) {
 		x.chooseStart(q, p, asked)
 	}
 	if q.Start == noStart {
@@ -180,12 +180,12 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 		q.Close(x.by.Session, x.rules)
 	}
 	x.room += inFlight - q.InFlight()
-	if rest := asked.GetRestOfBatch(); rest != nil && rest.GetFirst() >= 0 && x.room > 0 && !p.copiesAgain() {
+	if rest := asked.GetRestOfBatch(); rest != nil && rest.GetFirst() >= 0 && x.room > 0 && !waits {
 		before := q.End()
 		q.AcquireRest(x.now, x.by, queue.Range{First: rest.GetFirst(), Last: min(rest.GetLast(), end-1, rest.GetFirst()+x.room-1)}, x.rules)
 		x.room -= q.End() - before
 	}
-	if acquires {
+	if asked.GetAcquire() && !waits {
 		x.acquire(q, p, end)
 	}
 	x.describe(q, p, end, a)
@@ -196,7 +196,7 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 func (x *queueCall) chooseStart(q *shareQueue, p *partition, asked *queuepb.Partition) {
 	switch reset := x.config.Reset; {
 	case q.startTime != 0 && asked.Start != nil:
-		q.Start, q.startTime = min(max(asked.GetStart(), p.logStart), p.end), 0
+		q.Start, q.startTime = min(max(asked.GetStart(), p.logStart), p.shownEnd()), 0
 	case q.startTime != 0:
 	case reset.Earliest:
 		q.Start = p.logStart
@@ -208,7 +208,7 @@ func (x *queueCall) chooseStart(q *shareQueue, p *partition, asked *queuepb.Part
 		}
 		fallthrough
 	default:
-		q.Start = p.end
+		q.Start = p.shownEnd()
 	}
 }
 
@@ -282,7 +282,7 @@ func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.
 		x.bytes, x.some = x.bytes-a.GetBytes(), true
 	}
 	next, ok := q.Next(x.rules)
-	if p.copiesAgain() {
+	if x.state.waitsForAgents(p) {
 		next = end
 	}
 	a.Next, a.Drained = min(next, end), next >= end

@@ -49,17 +49,20 @@ func (h *Handler) Read(ctx context.Context, req *kmsg.FetchRequest) (*kmsg.Fetch
 	return resp, nil
 }
 
-// OffsetSince returns the offset of a partition's first record at or after a time, or the partition's end if it has none.
-func (h *Handler) OffsetSince(ctx context.Context, p topic.Partition, millis int64) (int64, error) {
+// OffsetSince returns the offset of a partition's first record at or after a time. If it has none, that is its end, and atEnd is set.
+func (h *Handler) OffsetSince(ctx context.Context, p topic.Partition, millis int64) (_ int64, atEnd bool, _ error) {
 	bounded, cancel := h.sched.Timeout(ctx, h.cfg.PlanTimeout)
 	defer cancel()
 	// The end comes first, or a record that arrives in between would be before it.
 	end, err := h.deps.Index.ListOffsets(bounded, []segment.OffsetQuery{{Partition: p, Timestamp: segment.TimestampLatest}})
 	if err != nil {
-		return 0, err
+		return 0, false, err
 	} else if end[0].Code != 0 {
-		return 0, fmt.Errorf("the control plane answered with code %d", end[0].Code)
+		return 0, false, fmt.Errorf("the control plane answered with code %d", end[0].Code)
 	}
-	offset, err := h.offsetSince(ctx, p, millis, end[0].Offset)
-	return int64(offset), err
+	offset, err := h.offsetSince(ctx, p, millis, topic.NoOffset)
+	if offset == topic.NoOffset {
+		return int64(end[0].Offset), true, err
+	}
+	return int64(offset), false, err
 }

@@ -11,7 +11,7 @@ import (
 // At the end of a mirror that has stopped, a consumer gets TOPIC_AUTHORIZATION_FAILED, the only code that all clients report. Otherwise it
 // would wait for ever, and its application would take the topic for a quiet one.
 
-const mirrorStopped = "the topic is a mirror that has stopped, and gets no more records"
+const mirrorStopped = "the topic is a mirror that has stopped, or whose source has, and gets no more records"
 
 // stops returns the partitions that must report a stop. Many applications end at their first error, so none does while another partition
 // of its topic may have more for this request. The agent's own mirrors wait, because a failover can resume their source.

@@ -62,7 +62,7 @@ type Deps struct {
 	// Read fetches from this cluster.
 	Read func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
 	// OffsetSince returns the offset of the first record at or after a time in a partition of this cluster, or else the partition's end.
-	OffsetSince func(ctx context.Context, p topic.Partition, millis int64) (int64, error)
+	OffsetSince func(ctx context.Context, p topic.Partition, millis int64) (offset int64, atEnd bool, _ error)
 	// ForgetLocations makes Read ask the control plane again where records are.
 	ForgetLocations func()
 	// Plan returns locations of a mirror that the agent copies, and Get reads from one of their objects.

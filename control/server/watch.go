@@ -171,7 +171,9 @@ func (s *service) disclose(who access.Caller, events []segment.Event) ([]segment
 			events[i] = reaches[events[i].Partition.Topic].Event(events[i])
 		}
 		id := events[i].Partition.Topic
-		events[i].Stopped = stopped[id] && reaches[id].Allowed && !events[i].Removed
+		if stopped[id] && reaches[id].Allowed && !events[i].Removed {
+			s.node.Peek(func(st *control.State) { events[i].Stopped = st.TellsOfStop(who.Session, events[i].Partition) })
+		}
 	}
 	return events, reaches
 }

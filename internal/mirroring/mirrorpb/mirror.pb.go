@@ -2082,6 +2082,7 @@ type FoundStart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Time          int64                  `protobuf:"varint,1,opt,name=time,proto3" json:"time,omitempty"`
 	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	AtEnd         bool                   `protobuf:"varint,3,opt,name=at_end,json=atEnd,proto3" json:"at_end,omitempty"` // there is no such record yet
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2128,6 +2129,13 @@ func (x *FoundStart) GetOffset() int64 {
 		return x.Offset
 	}
 	return 0
+}
+
+func (x *FoundStart) GetAtEnd() bool {
+	if x != nil {
+		return x.AtEnd
+	}
+	return false
 }
 
 // Work answers a Report.
@@ -3654,11 +3662,12 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"foundStartB\r\n" +
 	"\v_source_endB\x12\n" +
 	"\x10_complete_ms_agoB\x10\n" +
-	"\x0e_source_stable\"8\n" +
+	"\x0e_source_stable\"O\n" +
 	"\n" +
 	"FoundStart\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xfa\x02\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x15\n" +
+	"\x06at_end\x18\x03 \x01(\bR\x05atEnd\"\xfa\x02\n" +
 	"\x04Work\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\rR\vincarnation\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +

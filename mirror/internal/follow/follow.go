@@ -51,7 +51,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 
-	OffsetSince     func(context.Context, topic.Partition, int64) (int64, error)
+	OffsetSince     func(context.Context, topic.Partition, int64) (int64, bool, error)
 	ForgetLocations func()
 
 	SchemaDoubts   map[string]func() error

@@ -18,7 +18,7 @@ func atStop(p *kgo.FetchPartition) bool {
 }
 
 // errStopped is the error of a partition for which atStop holds.
-var errStopped = errors.New("it is a mirror that has stopped, and gets no more records")
+var errStopped = errors.New("it is a mirror that has stopped, or whose source has, and gets no more records")
 
 func describeStop(topic string) error {
 	return fmt.Errorf("end of topic %s: %w (%s says why)", topic, errStopped, play.Pasted("isthmus mirror describe "+shell.Quote(topic)))

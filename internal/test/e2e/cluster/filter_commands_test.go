@@ -163,8 +163,8 @@ func TestAMirrorKeepsItsSecret(t *testing.T) {
 	says(d, "mirror describe copy", "give all agents the same one")
 	d.types("", "mirror alter copy --keep total --yes", 1, "--new-secret")
 	d.runs("mirror alter copy --new-secret", "no longer equal")
-	says(d, "consume copy", first+first+`{"id":"`)
-	if got := d.runs("consume copy"); strings.Count(got, first) != 2 {
+	d.runs("mirror describe copy --wait 1m")
+	if got := d.runs("consume copy"); strings.Contains(got, first) || strings.Count(got, got[:len(first)]) != 3 {
 		t.Errorf("the new secret gives the old hash:\n%s", got)
 	}
 }

@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -44,11 +45,12 @@ type intentCluster struct {
 	playground *process     // nil on plain servers
 	servers    *serversSite // nil in a playground
 
-	invitation string          // the newest code, while it works
-	agentHas   []string        // the roles with which the partner's agent was started
-	filed      map[string]bool // topics that the partner's file has named and not pruned
-	mirrors    []reachTopic
-	last       reading
+	invitation           string          // the newest code, while it works
+	agentHas             []string        // the roles with which the partner's agent was started
+	filed                map[string]bool // topics that the partner's file has named and not pruned
+	mirrors              []reachTopic
+	last                 reading
+	filters, lastFilters map[string]string // of the mirrors, now and at that reading
 }
 
 func startIntentWorld(t *testing.T, seed uint64, deck string) *intentWorld {
@@ -353,7 +355,7 @@ func (w *intentWorld) settle(check func(reading) error) {
 			return check(got)
 		})
 		if group == w.partner {
-			w.checkConsumers(got)
+			w.checkConsumers(got, written)
 		}
 	}
 }
@@ -362,12 +364,13 @@ func (w *intentWorld) settle(check func(reading) error) {
 func (w *intentWorld) awaitMirrors() {
 	eventually.True(w.t, "the mirrors catch up", func() bool {
 		caughtUp := true
-		w.mirrors = nil
+		w.mirrors, w.filters = nil, map[string]string{}
 		for _, m := range decode[[]struct {
 			Topic, Share, Source, Group string
 			Behind                      int64 `json:"offsets_behind"`
 			Freshness                   int64 `json:"freshness_ms"`
 			Paused                      bool
+			Filter                      json.RawMessage
 		}](w.t, w.asks("mirror list -o json")) {
 			if m.Group != "shop" {
 				w.t.Fatalf("the group %s copies %s", m.Group, m.Topic)
@@ -376,6 +379,7 @@ func (w *intentWorld) awaitMirrors() {
 			if m.Freshness != 100 && !w.run("mirror", "alter", m.Topic, "--freshness", "100ms", "--yes") {
 				w.t.Fatal("the mirror's freshness stays")
 			}
+			w.filters[m.Topic] = string(m.Filter)
 			w.mirrors, caughtUp = append(w.mirrors, reachTopic{m.Topic, m.Share, m.Source}), caughtUp && (m.Behind == 0 || m.Paused)
 		}
 		return caughtUp
@@ -384,18 +388,25 @@ func (w *intentWorld) awaitMirrors() {
 
 // checkConsumers continues where the last reading has ended. A consumer must get the records that it hasn't read, once and without an error.
 // Those can be older records too: while a role is closed, an agent serves only what it has cached.
-func (w *intentWorld) checkConsumers(got reading) {
+func (w *intentWorld) checkConsumers(got reading, latest []markedRecord) {
+	var written []string
+	for _, topic := range intentSources {
+		written = append(written, cut{}.pass(topic, latest)...)
+	}
 	for x, position := range w.last.next {
 		if _, readable := got.next[x]; readable {
 			way := readPath{x.source, x.isMirror(), byAgents}
 			want := without(got.marks[way], w.last.marks[way])
 			marks, _, err := w.reader.consume(w.reader.accounts()[w.partner], x.name, position)
+			if w.filters[x.name] != w.lastFilters[x.name] { // what is copied again before the consumer's position doesn't reach it
+				want = slices.DeleteFunc(want, func(mark string) bool { return !slices.Contains(marks, mark) && !slices.Contains(written, mark) })
+			}
 			if slices.Sort(marks); err != nil || !slices.Equal(marks, want) {
 				w.t.Fatalf("a consumer of %s continues at offset %d: %v; it gets %s, want %s", x.name, position, err, marks, want)
 			}
 		}
 	}
-	w.last = got
+	w.last, w.lastFilters = got, w.filters
 }
 
 // parts returns what reading can't show: the ends of grants, and mirrors that copy for nobody.

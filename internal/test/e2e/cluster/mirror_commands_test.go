@@ -58,7 +58,7 @@ func TestThePageAboutMirrors(t *testing.T) {
 	d.types("", "mirror create --from orders --share for-lab --start end", 1, "earlier records")
 	d.types("", "mirror create --from orders --share x --start 42", 2, "a time such as")
 	d.types("", "mirror create --from orders --share x --start 2999-01-01", 2, "future")
-	d.types("", "grant create --group lab --access read --topic orders --mirror-start 1h", 2, "isthmus mirror create")
+	d.types("", "grant create --group lab --access read --topic orders --mirror-start 1h", 1, "--delete-records")
 	d.runs("mirror create recent --from orders --share for-news --start 1h --wait 1m")
 	d.runs("consume recent", "order 1")
 	if said := d.runs("consume news"); strings.Contains(said, "order 1") {

@@ -37,10 +37,10 @@ func TestAPartnerInAFile(t *testing.T) {
 	if got := acme.runs("consume refunds-for-acme"); strings.Contains(got, "globex") {
 		t.Errorf("the mirror has the history:\n%s", got)
 	}
-	shop.runs("diff"+fileOf(t, shop.types("", "export --partners", 0, "partners:", "start: end")), "nothing to change")
+	shop.runs("diff"+fileOf(t, shop.types("", "export --partners", 0, "partners:", `start: "20`)), "nothing to change")
 
 	narrower := with(strings.Replace(orders, ", total", "", 1))
-	shop.refuses("apply"+narrower, "--delete-records")
+	shop.refuses("apply --prune"+narrower, "--delete-records")
 	shop.runs("apply --prune --delete-records"+narrower, "- delete partner topic acme/refunds")
 	shop.types("", "mirror describe refunds-for-acme", 1)
 	shop.types(`{"id":3,"tenant":"acme","total":5}`+"\n", "produce orders", 0)
@@ -56,13 +56,13 @@ func TestAMirrorFromAnExportGetsNoHistory(t *testing.T) {
 	shop.runs("mirror create whole --from orders --share copies --yes")
 	shop.runs("mirror create late --from orders --share copies --start end --yes")
 	exported := shop.runs("export --partners=false")
-	if strings.Count(exported, "start: end") != 1 {
+	if strings.Count(exported, "start: ") != 1 {
 		t.Fatalf("want one start in\n%s", exported)
 	}
 	file := fileOf(t, exported)
 	shop.runs("diff"+file, "nothing to change")
 	shop.runs("mirror delete late --yes")
-	shop.runs("apply"+file, "mirror.start: (not set) -> end")
+	shop.runs("apply"+file, "mirror.start: (not set) -> 20")
 	shop.types("later\n", "produce orders", 0)
 	shop.runs("grant create --group shop --access read --share copies --yes")
 	shop.gets("consume late", "later")

@@ -155,14 +155,13 @@ func TestWhatBecomesOfAMirrorsRecords(t *testing.T) {
 	acme.runs("consume orders-for-acme", "ada@")
 	shop.runs(change+"orders --keep id,email", "nothing to change")
 
-	shop.runs("mirror alter orders-for-acme --keep id --yes")
-	shop.runs("mirror describe orders-for-acme", "older records show more")
-	shop.runs(change+"orders --keep id --account acme", "This deletes")
-	if said := shop.runs("mirror describe orders-for-acme") + acme.runs("consume orders-for-acme"); strings.Contains(said, "older") || strings.Contains(said, "ada@") {
-		t.Errorf("the older records have stayed:\n%s", said)
+	shop.runs(change+"orders --keep id --account acme", "copied again", "may then show more")
+	shop.runs("mirror describe orders-for-acme --wait 1m")
+	if got := acme.runs("consume orders-for-acme"); got != `{"id":1}`+"\n"+`{"id":2}`+"\n" {
+		t.Errorf("it gets %s", got)
 	}
 
-	// A mirror that starts late is never made again, because that would reveal the history.
+	// A mirror that starts late never copies the history.
 	shop.runs(change + "refunds --keep email --mirror-start end")
 	shop.runs(change + "refunds --keep id")
 	shop.types(`{"id":3}`+"\n", "produce refunds", 0)
@@ -175,7 +174,8 @@ func TestWhatBecomesOfAMirrorsRecords(t *testing.T) {
 	shop.types(`{"id":1,"email":"a"}`+"\n", "produce users --key k", 0)
 	shop.runs(change + "users --keep @key,id,email")
 	acme.gets("consume users-for-acme", "email")
-	shop.refuses(change+"users --keep @key,id", "isthmus revoke acme --topic users")
+	shop.runs(change + "users --keep @key,id")
+	acme.gets("consume users-for-acme", `{"id":1}`)
 	shop.runs("revoke acme --topic users")
 	if deleted := shop.runs("topic list --deleted") + shop.runs("grant list"); strings.Contains(deleted, "users-for-acme") {
 		t.Errorf("the mirror has left something behind:\n%s", deleted)

@@ -108,7 +108,7 @@ func (p *Plan) planStarts(c *Cluster) error {
 		if later, err := start.IsLater(m.GetTopic(), c.mirrors[m.GetTopic()].GetMirror()); err != nil {
 			return fmt.Errorf("%w: choose another name or share", err)
 		} else if later {
-			return fmt.Errorf("mirror %s exists already, with earlier records of %s: to use it as it is, leave out the start. Otherwise choose another share", m.GetTopic(), m.source())
+			return fmt.Errorf("mirror %s exists already without that start, so it may have earlier records of %s: to use it as it is, leave out the start. Otherwise choose another share", m.GetTopic(), m.source())
 		}
 	}
 	return nil

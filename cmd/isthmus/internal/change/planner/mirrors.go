@@ -23,6 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -97,6 +98,9 @@ func (p *Plan) restartMirrors(ctx context.Context) error {
 		} else if create == nil {
 			continue
 		}
+		if err := filter.CheckLists(create.GetSettings().GetFilter()); err != nil { // a stopped mirror keeps no list
+			return fmt.Errorf("the copy %s has stopped, and can be made again only if you name its topic with the whole filter: %w", m.Topic, err)
+		}
 		m.State, m.Reason = mirrortext.Following, ""
 		p.assume(p.Facts().WithMirror(m))
 		p.Mirrors = append(p.Mirrors, Mirror{Name: m.Topic, Source: m.Source, Filter: m.Filter.Proto(), Created: true})
@@ -129,8 +133,15 @@ func (p *Plan) dropStopped(ctx context.Context, name string) (*controlpb.CreateM
 	p.deleteMirror(m)
 	p.next, p.changed, p.DeletesRecords = p.next.Without(name), append(p.changed, name), true
 	p.warn("The copy %s has stopped: %s. It is made again, and its clients must read it from the beginning.", name, strings.TrimSuffix(m.Reason, "."))
+	if s.GetRecopy().GetWidened() {
+		p.Widens = cmp.Or(p.Widens, m.Source+oldShowMore)
+		p.warn("Its filter was widened, so the old records may then show more than they do now.")
+	}
 	return create, err
 }
+
+// oldShowMore follows the name of a source.
+const oldShowMore = ": its old records may show more when they are copied again"
 
 // MirrorFor returns the default name and share of the mirror that a group gets in place of a grant's topic. chosen may name that share.
 func MirrorFor(g client.AccessGrant, chosen string) (name, share string) {
@@ -250,7 +261,7 @@ func (p *Plan) planChange(ctx context.Context, m mirrortext.Mirror, change *cont
 		text += ", and it is copied again"
 	}
 	if old.ShowMore {
-		p.Widens = cmp.Or(p.Widens, m.Source+": its old records may show more when they are copied again")
+		p.Widens = cmp.Or(p.Widens, m.Source+oldShowMore)
 	}
 	if p.LosesForGood = p.LosesForGood || len(old.Losses) > 0 || (start.Given() && !unjoined); start.Given() {
 		change.Start, after.Start = start.Millis(), start.Time()

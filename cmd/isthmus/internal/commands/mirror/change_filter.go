@@ -34,6 +34,8 @@ func tellFilters(o *cli.Operator, all []*mirrorpb.Status, changes []*controlpb.A
 			return needs, err
 		}
 		switch {
+		case old.ShowMore && !history && !all[i].GetRecopy().GetNothingPassed() && cli.ConsoleClient(o.Life) != nil: // a form has said yes beforehand
+			return needs, fmt.Errorf("%s must copy its old records again, and they may then show more than they do now: allow that with --history, or delete them with --trim", c.GetTopic())
 		case !proto.Equal(was, next):
 			fmt.Fprintf(o.Err, "\n  The filter of %s\n    was      %s\n    will be  %s\n", c.GetTopic(), inFull(was), inFull(next))
 		case old.Copied:
