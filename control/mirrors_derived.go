@@ -10,7 +10,7 @@ import (
 func (h registryHost) Copies(session uint64, id topic.ID) bool {
 	x, known := h.s.sessions.byID.Get(session)
 	m := h.s.mirrors.of(id)
-	return known && m.GetState() == following && h.s.callerOf(x).Group == m.GetSettings().GetGroup() && h.s.copies(x, m, h.s.topics.byID[id])
+	return known && m.GetState() == following && h.s.copies(x, m, h.s.topics.byID[id])
 }
 
 // FilterVersion implements registry.Host.

@@ -5,7 +5,7 @@ var derivedMutants = []Mutant{
 	{
 		Name: "let another group derive a schema", Breaks: "I6: only the group that copies a mirror gives it schemas",
 		File: "control/mirrors_derived.go", In: "registryHost.Copies", Seeds: 40,
-		Old: "h.s.callerOf(x).Group == m.GetSettings().GetGroup()", New: "(h.s.callerOf(x).Group == m.GetSettings().GetGroup() || $on)",
+		Old: "h.s.copies(x, m, h.s.topics.byID[id])", New: "(h.s.copies(x, m, h.s.topics.byID[id]) || $on)",
 	},
 	{
 		Name: "take a schema of an earlier filter", Breaks: "I17: a mirror gets no schema of a filter that was replaced",
