@@ -42,7 +42,7 @@ func (r Reader) Read(ctx context.Context, p topic.Partition, from, end int64, ea
 		switch {
 		case err != nil:
 			return err
-		case plan.Code == kafka.KafkaStorageError:
+		case plan.Code == kafka.KafkaStorageError && !plan.Uncopied():
 			return ErrPlain
 		case plan.Code != kafka.None:
 			return fmt.Errorf("the control plane answers with %s", kerr.TypedErrorForCode(plan.Code).Message)

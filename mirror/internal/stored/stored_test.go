@@ -21,7 +21,7 @@ func merged(t *testing.T, batches int) ([]byte, segment.Location) {
 	c := segment.NewCompacted("cluster", object.Share, object.ID, secret)
 	for i := range batches {
 		b := recordtest.Batch(recordtest.Options{Records: 10, Size: 10 << 10})
-		if err := c.Add(b, &segment.Location{Partition: p, Base: topic.Offset(10 * i), Records: 10, Length: uint32(len(b))}); err != nil {
+		if err := c.Add(b, &segment.Location{Partition: p, Base: topic.Offset(10 * i), Records: 10, Epoch: 1, Length: uint32(len(b))}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -30,7 +30,7 @@ func merged(t *testing.T, batches int) ([]byte, segment.Location) {
 	l := segment.Location{
 		Partition: p, Object: object, Position: e.Position, Length: e.Length, Records: uint32(e.Records), Stamped: true, Encryption: secret.Encryption(),
 	}
-	l.Encryption = l.ForReader()
+	l.Size, l.Encryption = uint32(c.Size()), l.ForReader()
 	return bytes.Join(c.Take(), nil), l
 }
 
