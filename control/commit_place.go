@@ -256,8 +256,8 @@ func (pl *placement) finishPartition() {
 	event.Locations = pl.locations
 	pl.events = append(pl.events, event)
 	// Without retention by size, only the oldest index entry decides when retention is due. So an append matters only if the partition was
-	// empty.
-	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 {
+	// empty. A mirror that waits for its table also depends on the gaps before its source's log start.
+	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 || pl.state.mirrors.readOnly(pl.log.topic) != nil {
 		pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
 	}
 }

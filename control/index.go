@@ -32,6 +32,9 @@ type recordIndex struct {
 	schedule cow.Sorted[base.Timer]
 	// retentionOf returns a topic's retention limits by age and by size. A negative value means no limit.
 	retentionOf func(*topic.Topic) (ms, bytes int64)
+	// heldUntil and heldStart let retention wait for tables. See tables_retention.go.
+	heldUntil func(*partition, *topic.Config, *extent) int64
+	heldStart func(*partition) int64
 }
 
 // extent is an index entry: a range of offsets of one partition, whose records are contiguous in one object.

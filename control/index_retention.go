@@ -23,7 +23,19 @@ func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 	if first.end() <= p.logStart {
 		return 0
 	}
-	ms, bytes := ix.retentionOf(&t.topic)
+	at := ix.expiry(p, &t.topic, &first)
+	if at == base.Never {
+		return at
+	}
+	return max(at, ix.heldUntil(p, &t.topic.Config, &first))
+}
+
+// expiry returns the state time at which a partition's first index entry expires, whether or not a table still needs it.
+func (ix *recordIndex) expiry(p *partition, t *topic.Topic, first *extent) int64 {
+	if ix.heldStart(p) > p.logStart {
+		return 0
+	}
+	ms, bytes := ix.retentionOf(t)
 	if bytes >= 0 && p.bytes-int64(first.length) >= bytes {
 		return 0
 	}
@@ -82,14 +94,17 @@ func (s *State) retain(slot uint32, work int, r *Result) (done int) {
 	p := s.index.partitions.Mut(slot)
 	t := s.topics.byID[p.topic]
 	for done < work && s.index.nextRetention(p, t) <= s.clock.StateTime {
-		s.dropFirst(p)
+		first := p.first(&s.index.blocks)
+		if start := s.heldStart(p); p.logStart < start && start < first.end() {
+			if p.logStart = start; p.hasDeleted(&first) {
+				s.trimmed(p)
+			}
+		} else {
+			s.dropFirst(p)
+			p.logStart = max(p.logStart, first.end())
+		}
 		done++
 	}
-	left := p.end
-	if p.entries > 0 {
-		left = p.first(&s.index.blocks).base
-	}
-	p.logStart = max(p.logStart, left)
 	s.index.forgetAborted(p)
 	s.index.scheduleRetention(slot, t)
 	r.Events = append(r.Events, p.event())

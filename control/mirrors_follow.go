@@ -49,7 +49,7 @@ func (s *State) followStarts(m *mirrorpb.Mirror, t *topicEntry, starts []*contro
 		slot := t.slots[x.GetIndex()]
 		p := s.index.partitions.Mut(slot)
 		before, inside := p.logStart, false
-		s.followStart(m, p, x.GetOffset())
+		s.followStart(m, p, x.GetOffset(), why)
 		if p.logStart < p.end {
 			e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart))
 			inside = p.hasDeleted(&e)
@@ -57,8 +57,7 @@ func (s *State) followStarts(m *mirrorpb.Mirror, t *topicEntry, starts []*contro
 		if why == byTrim || (p.logStart > before && (why == atKafka || inside)) {
 			s.trimmed(p)
 		}
-		if p.logStart > before {
-			s.index.scheduleRetention(slot, t)
+		if s.index.scheduleRetention(slot, t); p.logStart > before {
 			r.Events = append(r.Events, p.event())
 		}
 		own = append(own, &controlpb.LogStart{Index: p.index, Offset: min(p.logStart, x.GetOffset())})
@@ -69,11 +68,14 @@ func (s *State) followStarts(m *mirrorpb.Mirror, t *topicEntry, starts []*contro
 	s.startsRaised(t.topic.ID, own, why, r)
 }
 
-func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
+func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64, why removal) {
 	s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) {
 		at.SourceStart = max(at.GetSourceStart(), start)
 		if start <= at.GetNext() || m.GetState() != following {
-			p.logStart = max(p.logStart, s.beforeGap(p, min(start, p.end)))
+			// If the mirror's table lacks some of the records, retention removes them later: see heldStart.
+			if to := s.beforeGap(p, min(start, p.end)); why != byRetention || s.waitsFor(p, to) == nil {
+				p.logStart = max(p.logStart, to)
+			}
 			return
 		}
 		// What it has had before it copied again, or what a person has deleted, it hasn't missed.

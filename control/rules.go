@@ -101,4 +101,5 @@ package control
 //	   A mirror notes its first record. Equal numbers get equal hashes, except in shares that have hashed under earlier rules.
 //	   A filtered mirror gets the schemas that its agents derive, and notes where the records of older agents end.
 //	   A topic with an outside registry takes a built-in schema for an id in its records only if that registry lacks the id.
+//	   Retention waits for a table, also in a mirror whose source has removed the records. A table notes when it has missed some.
 const Rules = 18

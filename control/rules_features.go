@@ -161,6 +161,9 @@ func (s *State) raiseRules(rules uint32) {
 		s.guessFirstRecords()
 		s.noteEarlierHashes()
 	}
+	if before < base.TableHoldRules && s.rules >= base.TableHoldRules {
+		s.scheduleAllHeld()
+	}
 	if before < base.SchemaRules {
 		s.reviewBudget(schemaBudget)
 	}

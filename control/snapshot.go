@@ -229,6 +229,7 @@ func ReadState(r io.Reader, limits base.Limits) (*State, error) {
 	if d.Version < base.SchemaSnapshot {
 		s.reviewBudget(schemaBudget)
 	}
+	s.scheduleAllHeld() // topics are read before their tables
 	s.rebuildSchedule(false)
 	return s, nil
 }

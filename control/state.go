@@ -112,7 +112,7 @@ func NewState(limits base.Limits) *State {
 	})
 	s.schemas = registry.New(registryHost{accessHost{s}})
 	s.readerOfAccess = &s.access.Reader
-	s.index.retentionOf = s.retentionOf
+	s.index.retentionOf, s.index.heldUntil, s.index.heldStart = s.retentionOf, s.heldUntil, s.heldStart
 	return s
 }
 

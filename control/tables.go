@@ -243,6 +243,7 @@ func (s *State) addTable(entry *topicEntry, settings *controlpb.TableSettings, u
 	}
 	s.tables.nameTable(t)
 	s.tables.put(proto.CloneOf(t))
+	s.scheduleHeld(entry.topic.ID)
 }
 
 // dropTable drops the table of a topic, if it has one.
@@ -251,6 +252,7 @@ func (s *State) dropTable(id topic.ID) {
 		s.tables.put(&controlpb.Table{
 			Number: t.GetNumber(), Uuid: t.GetUuid(), TopicId: t.GetTopicId(), Topic: t.GetTopic(), Share: t.GetShare(), Dropped: max(s.clock.StateTime, 1),
 		})
+		s.scheduleHeld(id)
 	}
 }
 

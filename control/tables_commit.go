@@ -76,6 +76,9 @@ func (s *State) commitTable(before *controlpb.Table, x *controlpb.TableResult, l
 	growTable(t, len(x.GetPartitions()))
 	for i, to := range x.GetPartitions() {
 		p := t.GetPartitions()[i]
+		if to.GetMissed() > p.GetMissed() && s.rules >= base.TableHoldRules {
+			t.MissedAt = now
+		}
 		p.First, p.Next, p.Erased, p.Missed = to.GetFirst(), to.GetNext(), min(to.GetErased(), p.GetDeleted()), to.GetMissed()
 	}
 	if x.GetCommit() != nil {
@@ -89,6 +92,7 @@ func (s *State) commitTable(before *controlpb.Table, x *controlpb.TableResult, l
 	}
 	s.queueFiles(t, x)
 	s.tables.put(t)
+	s.scheduleHeld(entry.topic.ID)
 	return 0
 }
 

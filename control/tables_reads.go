@@ -66,7 +66,7 @@ func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 // An operator is warned once a table has been failing for tableLate milliseconds, or lags by that much more than its update interval.
 const tableLate = 10 * base.Minute
 
-// TableWarnings describes the tables that fail, are behind or have many misfits, at the wall-clock time now.
+// TableWarnings describes the tables that fail, are behind, lose rows or have many misfits, at the wall-clock time now.
 func (s *State) TableWarnings(now int64) (warnings []string) {
 	const most = 5
 	var hasWorker map[string]bool // the shares that have a worker; computed on first use
@@ -88,10 +88,11 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 		} else if c := t.GetCommit(); table.ManyErrors(c.GetErrors(), c.GetRows()) {
 			text = fmt.Sprintf("%d of the %d rows of table %s have an error: its column kafka_error says why (docs/use/tables.md#records-that-dont-fit)", c.GetErrors(), c.GetRows(), t.GetTopic())
 		}
-		if text != "" && len(warnings) == most {
+		switch texts := slices.DeleteFunc([]string{s.lossWarning(t, now), text}, func(text string) bool { return text == "" }); {
+		case len(warnings) < most:
+			warnings = append(warnings, texts...)
+		case len(texts) > 0:
 			more++
-		} else if text != "" {
-			warnings = append(warnings, text)
 		}
 	}
 	if more > 0 {

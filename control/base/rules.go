@@ -81,6 +81,7 @@ const (
 	ListRules           = 18 // conditions have long lists, and a list of fields replaces a * that covers a hashed path
 	RecopyRules         = 18 // a mirror copies its source again for a narrower filter or for compaction, and stores its start
 	DerivedSchemaRules  = 18 // filtered mirrors get derived schemas, and an outside registry is asked about built-in ids
+	TableHoldRules      = 18 // retention waits for tables
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

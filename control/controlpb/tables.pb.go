@@ -179,13 +179,14 @@ type Table struct {
 	Backlog       bool                   `protobuf:"varint,13,opt,name=backlog,proto3" json:"backlog,omitempty"`      // the last task left work, so the next one is due at once
 	Fault         string                 `protobuf:"bytes,14,opt,name=fault,proto3" json:"fault,omitempty"`           // why the last task failed, in whole or in part
 	FailingSince  int64                  `protobuf:"varint,15,opt,name=failing_since,json=failingSince,proto3" json:"failing_since,omitempty"`
-	Tried         int64                  `protobuf:"varint,16,opt,name=tried,proto3" json:"tried,omitempty"`           // when the last task ended
-	Maintained    int64                  `protobuf:"varint,17,opt,name=maintained,proto3" json:"maintained,omitempty"` // when files were last merged and expired
-	Appends       int32                  `protobuf:"varint,18,opt,name=appends,proto3" json:"appends,omitempty"`       // commits since then
-	Swept         int64                  `protobuf:"varint,19,opt,name=swept,proto3" json:"swept,omitempty"`           // when its files were last listed
-	Garbage       []*TableGarbage        `protobuf:"bytes,20,rep,name=garbage,proto3" json:"garbage,omitempty"`        // oldest first
-	Namespace     string                 `protobuf:"bytes,30,opt,name=namespace,proto3" json:"namespace,omitempty"`    // in the catalog; the same for all tables of a share
-	Name          string                 `protobuf:"bytes,31,opt,name=name,proto3" json:"name,omitempty"`              // in that namespace
+	Tried         int64                  `protobuf:"varint,16,opt,name=tried,proto3" json:"tried,omitempty"`                       // when the last task ended
+	Maintained    int64                  `protobuf:"varint,17,opt,name=maintained,proto3" json:"maintained,omitempty"`             // when files were last merged and expired
+	Appends       int32                  `protobuf:"varint,18,opt,name=appends,proto3" json:"appends,omitempty"`                   // commits since then
+	Swept         int64                  `protobuf:"varint,19,opt,name=swept,proto3" json:"swept,omitempty"`                       // when its files were last listed
+	Garbage       []*TableGarbage        `protobuf:"bytes,20,rep,name=garbage,proto3" json:"garbage,omitempty"`                    // oldest first
+	MissedAt      int64                  `protobuf:"varint,21,opt,name=missed_at,json=missedAt,proto3" json:"missed_at,omitempty"` // when a task last found that retention had removed records first
+	Namespace     string                 `protobuf:"bytes,30,opt,name=namespace,proto3" json:"namespace,omitempty"`                // in the catalog; the same for all tables of a share
+	Name          string                 `protobuf:"bytes,31,opt,name=name,proto3" json:"name,omitempty"`                          // in that namespace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -358,6 +359,13 @@ func (x *Table) GetGarbage() []*TableGarbage {
 		return x.Garbage
 	}
 	return nil
+}
+
+func (x *Table) GetMissedAt() int64 {
+	if x != nil {
+		return x.MissedAt
+	}
+	return 0
 }
 
 func (x *Table) GetNamespace() string {
@@ -1586,7 +1594,7 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"\vTableColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
-	"\x06source\x18\x03 \x01(\tR\x06source\"\xcd\x05\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\"\xea\x05\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\fR\x04uuid\x12\x19\n" +
@@ -1612,7 +1620,8 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"maintained\x12\x18\n" +
 	"\aappends\x18\x12 \x01(\x05R\aappends\x12\x14\n" +
 	"\x05swept\x18\x13 \x01(\x03R\x05swept\x12:\n" +
-	"\agarbage\x18\x14 \x03(\v2 .isthmus.control.v1.TableGarbageR\agarbage\x12\x1c\n" +
+	"\agarbage\x18\x14 \x03(\v2 .isthmus.control.v1.TableGarbageR\agarbage\x12\x1b\n" +
+	"\tmissed_at\x18\x15 \x01(\x03R\bmissedAt\x12\x1c\n" +
 	"\tnamespace\x18\x1e \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x1f \x01(\tR\x04name\"\xd4\x01\n" +
 	"\vTableCommit\x12\x18\n" +

@@ -89,8 +89,8 @@ var jobsMutants = []Mutant{
 	{
 		Name: "let the log start go back", Breaks: "I8: the log start offset never decreases",
 		File: "control/index_retention.go", In: "(*State).retain", Seeds: 100,
-		Old: "p.logStart = max(p.logStart, left)",
-		New: "if p.logStart = max(p.logStart, left); $on { p.logStart = left }",
+		Old: "p.logStart = max(p.logStart, first.end())",
+		New: "if p.logStart = max(p.logStart, first.end()); $on { p.logStart = first.end() }",
 	},
 	{
 		Name: "have a worker delete what it finds", Breaks: "I8: only the control plane decides what is deleted",
