@@ -24,6 +24,8 @@ type Config struct {
 	RestMin, RestMax time.Duration
 	// PageKeys is how many objects one LIST request returns, and ReportKeys is roughly how many are reported at once.
 	PageKeys, ReportKeys int
+	// PromotedFiles is how many files one task rewrites for a wider type. 0 means the default. Tests lower it to get a large table.
+	PromotedFiles int
 }
 
 // Default is the configuration for production.

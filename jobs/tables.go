@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -138,6 +139,7 @@ func (j *tableJob) begin(ctx context.Context, sweepable *int) (err error) {
 	}
 	j.converter = columns.NewConverter(&j.Settings, j.table.Schema(), j.w.deps.Schemas)
 	j.converter.WithoutRegistry = j.WithoutRegistry
+	j.converter.Files = sync.OnceValues(func() ([]iceberg.DataFile, error) { return j.table.Files(ctx) })
 	if j.w.deps.TopicSchemas != nil {
 		j.converter.Topic = j.w.deps.TopicSchemas(j.Topic, j.TopicID)
 	}
@@ -187,7 +189,7 @@ func describeColumns(schema iceberg.Schema) (all []table.Column) {
 
 // end rewrites what the table needs, and returns the result.
 func (j *tableJob) end(ctx context.Context) table.Result {
-	for _, step := range []func(context.Context) error{j.promote, j.maintain} {
+	for _, step := range []func(context.Context) error{j.maintain, j.promote} { // so that a trim waits for no promotion
 		if j.err == nil && !j.Purge {
 			j.err = step(ctx)
 		}

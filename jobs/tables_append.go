@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// The converter gets these many rows or bytes at once. From them it chooses the types of new columns.
+	// The converter gets these many rows or bytes at once. From them it tells new fields from keys that are data.
 	convertRows  = 4096
 	convertBytes = 8 << 20
 	// maxTableBatch is the size of a batch's records above which they get rows without their content.
@@ -30,7 +30,7 @@ type appender struct {
 	writer     *iceberg.Writer // nil until there is a row
 	rows       []iceberg.Row   // that wait for the converter
 	rowBytes   int
-	grown      bool // the job has changed the schema
+	held       *heldRows // nil if no column has a successor
 }
 
 // tableMemory is the size of the segments that are read at once, and of the files that are being written. Two such parts and the
@@ -71,6 +71,9 @@ func (w *Worker) appendRecords(ctx context.Context, in *reader, jobs []*tableJob
 // inputs returns the locations to read. It moves the table past records that the topic no longer has.
 func (j *tableJob) inputs(ctx context.Context) (all []input) {
 	j.stopped = map[int32]bool{}
+	if columns.NewPromotion(j.converter.Schema(), false) != nil {
+		return nil
+	}
 	for i, plan := range j.Plans {
 		p := &j.partitions[i]
 		if plan.LogStart > p.Next {
@@ -230,12 +233,22 @@ func (j *tableJob) append(ctx context.Context) error {
 	if err == nil && j.writer != nil {
 		c.Add, err = j.writer.Flush(ctx)
 	}
-	j.grown = !c.Schema.Equal(j.table.Schema())
-	if err == nil && (len(c.Add) > 0 || j.Pointer == "" || j.grown) {
-		err = j.commit(ctx, c)
-	}
 	if err != nil {
 		return err
+	}
+	if columns.NewPromotion(c.Schema, false) == nil {
+		return j.commitAppended(ctx, c)
+	}
+	j.held, j.partitions = &heldRows{c, j.partitions}, slices.Clone(j.Partitions)
+	return nil
+}
+
+// commitAppended commits new rows or columns, if there are any, and reports how far the table has got.
+func (j *tableJob) commitAppended(ctx context.Context, c iceberg.Change) error {
+	if len(c.Add) > 0 || j.Pointer == "" || !c.Schema.Equal(j.table.Schema()) {
+		if err := j.commit(ctx, c); err != nil {
+			return err
+		}
 	}
 	if err := j.converter.Unreachable(); err != nil {
 		j.faults = append(j.faults, fmt.Errorf("rows get an error in kafka_error: %w", err))

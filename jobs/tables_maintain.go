@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/columns"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -49,7 +50,7 @@ func (j *tableJob) maintain(ctx context.Context) error {
 			complete = false
 			break
 		}
-		added, all, err := j.rewrite(ctx, group, c.Schema, func(*iceberg.Row) {})
+		added, all, err := j.rewrite(ctx, group, c.Schema, columns.NewPromotion(c.Schema, false))
 		if err != nil {
 			return err
 		}
@@ -66,7 +67,7 @@ func (j *tableJob) maintain(ctx context.Context) error {
 		}
 	}
 	complete = complete && !j.table.Stale(j.now) // one commit expires only some snapshots
-	j.result.Partitions, j.result.Maintained, j.result.Backlog = j.partitions, complete, j.result.Backlog || !complete
+	j.result.Partitions, j.result.Maintained, j.result.Backlog = slices.Clone(j.partitions), complete, j.result.Backlog || !complete
 	return nil
 }
 
@@ -144,8 +145,9 @@ func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataF
 	return groups, true
 }
 
-// rewrite copies the rows that the table keeps to new files, after it has passed them to change. all reports that it has left out none.
-func (j *tableJob) rewrite(ctx context.Context, files []iceberg.DataFile, schema iceberg.Schema, change func(*iceberg.Row)) (added []iceberg.DataFile, all bool, err error) {
+// rewrite copies the rows that the table keeps to new files, with the values for the successors in the schema. p is nil if there are
+// none. all reports that it has left out no row, and given none an error.
+func (j *tableJob) rewrite(ctx context.Context, files []iceberg.DataFile, schema iceberg.Schema, p *columns.Promotion) (added []iceberg.DataFile, all bool, err error) {
 	w, err := j.table.NewWriter(schema, j.w.tableMemory())
 	if err != nil {
 		return nil, false, err
@@ -154,7 +156,10 @@ func (j *tableJob) rewrite(ctx context.Context, files []iceberg.DataFile, schema
 	for i := range files {
 		err := j.place.EachRow(ctx, &files[i], schema, func(r *iceberg.Row) error {
 			if topic.Offset(r.Offset) >= j.keptFrom(r.Partition, r.Timestamp, r.Timestamp != iceberg.NoTimestamp) {
-				change(r)
+				if before := r.Error; p != nil {
+					p.Apply(r)
+					all = all && r.Error == before
+				}
 				return w.Write(ctx, r)
 			}
 			j.rowsGone(r.Partition, topic.Offset(r.Offset)+1)

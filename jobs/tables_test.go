@@ -206,28 +206,49 @@ func TestSmallFilesAreMergedAndGarbageIsRetried(t *testing.T) {
 	})
 }
 
+// prices returns the column price of each row, and ! for a row with an error.
+func (b *fixture) prices(w *table.Work) string {
+	var all []string
+	b.eachRow(w, func(schema iceberg.Schema, r *iceberg.Row) {
+		text := r.Fields[slices.IndexFunc(schema, func(c iceberg.Column) bool { return c.Name == "price" })].String()
+		if r.Error != "" {
+			text = "!"
+		}
+		all = append(all, fmt.Sprint(r.Offset, "=", text))
+	})
+	slices.Sort(all)
+	return strings.Join(all, " ")
+}
+
 func TestAFractionAfterWholeNumbersIsInTheSameColumn(t *testing.T) {
 	for first, want := range map[string]string{
-		"10":               "[price double 10] [price double 10.5]",
-		"9007199254740993": "[price long 9007199254740993] [price__double double 10.5]", // a double can't hold it
+		"10":               "0=10 1=11 2=99.5",
+		"9007199254740993": "0=9007199254740993 1=11 2=!", // a double can't hold it
 	} {
 		b, w := newFixture(t), newTable(1, table.JSON)
-		w.Settings.Layout = table.Standard
-		for _, price := range []string{first, "10.5"} {
-			b.place(valuesBatch(`{"price": `+price+`}`), &w)
-			b.write(&w)
+		b.place(valuesBatch(`{"price": `+first+`}`), &w)
+		b.write(&w)
+		b.place(valuesBatch(`{"price": 11}`, `{"price": "99.50"}`), &w)
+		if r := b.write(&w)[0]; b.prices(&w) != want || r.Fault != "" {
+			t.Errorf("%s: %s, %+v", first, b.prices(&w), r)
 		}
-		var got []string
-		b.eachRow(&w, func(schema iceberg.Schema, r *iceberg.Row) {
-			for i, v := range r.Fields {
-				if !v.IsNull() && !schema[i].Own() {
-					got = append(got, fmt.Sprint([]any{schema[i].Name, schema[i].Type, v}))
-				}
-			}
-		})
-		if strings.Join(got, " ") != want {
-			t.Errorf("%s: %s", first, got)
+	}
+}
+
+func TestALargeTableGetsAWiderTypeInSeveralTasks(t *testing.T) {
+	b, w := newFixture(t), newTable(1, table.JSON)
+	b.worker.cfg.PromotedFiles = 1
+	for _, price := range []string{"1", "2", "3", "4"} {
+		b.place(valuesBatch(`{"price": `+price+`}`), &w)
+		b.write(&w)
+	}
+	b.place(valuesBatch(`{"price": 5}`, `{"price": 5.5}`), &w)
+	for i, want := range []string{"0=1 1=2 2=3 3=4", "1=2 2=3 3=4", "1=2 2=3 3=4", "1=2 2=3 3=4", "1=2 2=3 3=4 4=5 5=5.5"} {
+		r := b.write(&w)[0]
+		if got := b.prices(&w); got != want || r.Fault != "" || r.Backlog != (i < 4) {
+			t.Fatalf("task %d: %s, %+v", i, got, r)
 		}
+		w.Partitions[0].Deleted = 1 // a trim doesn't wait for the rewrite
 	}
 }
 

@@ -29,7 +29,8 @@ const (
 )
 
 // Version counts the changes of a table's files that older workers can't follow. Version 2 has nested columns, and lists removed files.
-const Version = 2
+// Version 3 has all values of a field in one column.
+const Version = 3
 
 // Settings are what the owner of a table chooses.
 type Settings struct {

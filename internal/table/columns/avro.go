@@ -113,6 +113,31 @@ func (a avroValue) each(f func(key string, part avroValue, null bool) bool) {
 	}
 }
 
+// inStruct agrees with growth.extendStruct.
+func (a avroValue) inStruct(x *index) (avroValue, fitness) {
+	if a.branch.avroType != nil {
+		if _, isUnion := x.bySource[a.branch.name]; isUnion {
+			return a, exact
+		} else if a.branch.kind != "record" {
+			return a, unfit
+		}
+		return a.bare(), near // no column says which branch it is
+	}
+	if s := a.avroType.shape; s.record != "" {
+		if _, isUnion := x.bySource[s.record]; isUnion && !s.has(s.record) {
+			a.branch = avroField{s.record, a.avroType}
+		}
+	}
+	return a, exact
+}
+
+func (a avroValue) numberType() iceberg.Type {
+	if s, isString := a.v.(string); isString {
+		return quotedType(s)
+	}
+	return a.bare().avroType.shape.kind
+}
+
 func (avroValue) shape(*growth) *shape { return nil }
 
 func (a avroValue) describe() string {
@@ -130,10 +155,10 @@ func (a avroValue) describe() string {
 
 func (a avroValue) fit(to target) (iceberg.Value, fitness) {
 	if to.Type == iceberg.String {
-		return a.fitText(to)
+		return a.fitText()
 	}
 	v, how := a.fitPrimitive(to)
-	if how != unfit || !to.chosen {
+	if how != unfit || (!to.chosen && !to.Numeric()) {
 		return v, how
 	}
 	switch a.v.(type) {
@@ -177,13 +202,9 @@ func (a avroValue) fitPrimitive(to target) (iceberg.Value, fitness) {
 }
 
 // fitText returns a string as it is, and other values as JSON.
-func (a avroValue) fitText(to target) (iceberg.Value, fitness) {
-	s := a.avroType.shape
-	switch b, _ := a.v.([]byte); {
-	case s.bytes: // Avro lets a string become bytes
+func (a avroValue) fitText() (iceberg.Value, fitness) {
+	if b, _ := a.v.([]byte); a.avroType.shape.bytes { // Avro lets a string become bytes
 		return text(string(b))
-	case to.further && s.kind != iceberg.String && !s.kind.Nested():
-		return iceberg.Value{}, unfit
 	}
 	if v, isString := a.v.(string); isString {
 		return text(v)

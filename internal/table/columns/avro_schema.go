@@ -233,7 +233,9 @@ func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
 			t.text += int64(len(n.Fields[i].Name))
 			t.fields = append(t.fields, avroField{n.Fields[i].Name, ts.of(&n.Fields[i].Type)})
 		}
-		t.kind, t.shape = "record", structOf(t.fields)
+		if t.kind, t.shape = "record", structOf(t.fields); len(t.fields) > 0 {
+			t.shape.record = shortName(t)
+		}
 	case "array":
 		t.item = ts.of(n.Items)
 		t.shape = &shape{kind: iceberg.List, item: t.item.shape}
@@ -258,16 +260,15 @@ func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
 
 // union makes a union of several types a struct with a member for each, as Spark does.
 func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
-	short := func(b *avroType) string { return b.name[strings.LastIndexByte(b.name, '.')+1:] }
 	uses, taken := map[string]int{}, map[string]bool{}
 	t.byName = map[string]avroField{}
 	for i := range branches {
 		t.byIndex = append(t.byIndex, ts.of(&branches[i]))
-		uses[short(t.byIndex[i])]++
+		uses[shortName(t.byIndex[i])]++
 	}
 	for _, b := range t.byIndex {
 		if b.kind != "null" {
-			name := short(b)
+			name := shortName(b)
 			if uses[name] > 1 { // none keeps the short name, because a later schema may have another order
 				name = b.name
 			}
@@ -287,6 +288,8 @@ func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 	}
 	ts.unions, ts.tagged = append(ts.unions, t), ts.tagged || len(t.branches) > 1
 }
+
+func shortName(t *avroType) string { return t.name[strings.LastIndexByte(t.name, '.')+1:] }
 
 func structOf(fields []avroField) *shape {
 	if len(fields) == 0 {

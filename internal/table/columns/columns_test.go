@@ -112,23 +112,80 @@ func TestJSONIsInferredAndEvolves(t *testing.T) {
 	expect(t, convert(t, c,
 		"\ufeff"+`{"id": 1, "price": 10, "ok": true, "at": "2027-01-01", "tags": ["a"], "none": null, "mixed": 1, "huge": 99999999999999999999}`+"\r\n",
 		`{"id": 2, "price": 10.5, "mixed": "\u00e9"}`),
-		`id=1 price=10 ok=true at=2027-01-01 tags=["a"] mixed=1 huge=99999999999999999999`, `id=2 price=10.5 mixed=é`)
+		`id=1 price=10 ok=true at=2027-01-01 tags=["a"] mixed=1 huge=99999999999999999999`,
+		`id=2 price=10.5 ! field "mixed" is "\u00e9", and its column has the type long`)
 	expect(t, convert(t, c, `{"id": 3.0, "none": 7}`, `{"id": 1.5, "ok": false}`, `{"price": 9007199254740993}`, `{"id": 1, "id": 2}`, `{}`),
-		`id=3 none=7`, `ok=false id_2=1.5`, `price_2=9007199254740993`, `id=2 ! field "id" appears twice`, ``)
-	expect(t, typesOf(c), "id long", "price double", "ok boolean", "at string", "tags string", "mixed string", "huge string", "none long", "id_2 double", "price_2 long")
+		`id=3 none=7`, `ok=false id__next=1.5`, `! field "price" is 9007199254740993, and its column has the type double`,
+		`id__next=2 ! field "id" appears twice`, ``)
+	expect(t, typesOf(c), "id long", "price double", "ok boolean", "at string", "tags string", "mixed long", "huge string", "none long", "id__next double")
 	expect(t, convert(t, c, `[1]`, `{"id":`, "", "\xff\xfe{\x00}\x00", "\x00\x00\x00\x00\x01{}", strings.Repeat("[", 20<<20)),
 		"! the value is not a JSON object", "! the value is not valid JSON", "! the value is not valid JSON", "! the value is not UTF-8",
 		"! the value begins like one with a schema id: use the format registry", "! the value is not valid JSON")
-	if c.Promotion(nil) != nil {
-		t.Error("a classic table would change its columns")
+}
+
+// TestAFieldHasOneColumn converts the values together and one by one. They show as in the column that the field has at that moment.
+func TestAFieldHasOneColumn(t *testing.T) {
+	for _, x := range []struct{ values, want, column string }{
+		{`10 "99.50" "7" 1.25`, "10 99.5 7 1.25", "double"},
+		{`10 3.0 "1e2" 9007199254740993`, "10 3 100 9007199254740993", "long"},
+		{`10 "n/a" true "007" "+1" [1] "" 11`, "10 ! ! ! ! ! ! 11", "long"},
+		{`9007199254740993 0.5 1`, "9007199254740993 ! 1", "long"},
+		{`1 "9007199254740993" 0.5`, "1 9007199254740993 !", "long"},
+		{`1 0.5 9007199254740993`, "1 0.5 !", "double"},
+		{`1 18446744073709551615 0.5`, "1 18446744073709551615 !", "decimal(38, 0)"},
+		{`true "false" 1 "yes"`, "true false ! !", "boolean"},
+		{`"a" 10 true 1.50`, "a 10 true 1.50", "string"},
+	} {
+		for _, layout := range []string{table.Standard, table.Nested, table.Classic} {
+			var values []string
+			for v := range strings.FieldsSeq(x.values) {
+				values = append(values, `{"p": `+v+"}")
+			}
+			for _, size := range []int{1, len(values)} {
+				c := newConverter(table.JSON, layout, nil)
+				var got []string
+				for chunk := range slices.Chunk(values, size) {
+					for _, row := range convert(t, c, chunk...) {
+						if _, value, _ := strings.Cut(row, "="); strings.HasPrefix(row, "!") {
+							got = append(got, "!")
+						} else {
+							got = append(got, value)
+						}
+					}
+				}
+				if column := c.schema[columnOf(c.schema, "p")].Type; strings.Join(got, " ") != x.want || string(column) != x.column {
+					t.Errorf("%s, %d at once, %s: %s in %s", x.values, size, layout, got, column)
+				}
+			}
+		}
 	}
 }
 
-func TestEachKindOfValueGetsAColumn(t *testing.T) {
-	c := newConverter(table.JSON, table.Standard, nil)
-	convert(t, c, `{"p": 10}`)
-	expect(t, convert(t, c, `{"p": "n/a"}`, `{"p": true}`, `{"p": 10.5}`, `{"p": 11}`, `{"p": [1]}`, `{"p": 18446744073709551615}`),
-		"p__string=n/a", "p__boolean=true", "p__double=10.5", "p=11", "p__string=[1]", "p__string=18446744073709551615")
+func TestATableWithAColumnForEachTypeFillsOnlyTheFirst(t *testing.T) {
+	c := NewConverter(&table.Settings{Format: table.JSON, Layout: table.Standard}, iceberg.Schema{
+		{ID: 20, Name: "p", Type: iceberg.Long, Source: "p"}, {ID: 21, Name: "p__string", Type: iceberg.String, Source: "p"},
+		{ID: 22, Name: "p__double", Type: iceberg.Double, Source: "p"},
+	}, nil)
+	expect(t, convert(t, c, `{"p": "7"}`, `{"p": "n/a"}`, `{"p": 0.5}`), "p=7", `! field "p" is "n/a", and its column has the type long`, "p__next=0.5")
+	p := NewPromotion(c.Schema(), true)
+	c.schema = p.Schema
+	expect(t, typesOf(c), "p double", "p__string string", "p__double double", "p__long long")
+	old := iceberg.Row{Fields: []iceberg.Value{1: iceberg.Text("99.50"), 4: {}}}
+	p.Apply(&old)
+	expect(t, []string{showMembers(p.Schema, old.Fields), old.Error}, "p=99.5 p__string=99.50", "")
+}
+
+func TestAChosenTypeConvertsOlderRows(t *testing.T) {
+	before := iceberg.Schema{{ID: 20, Name: "p", Type: iceberg.String, Source: "p"}}
+	for _, x := range [][3]string{
+		{"decimal(6, 2)", "1.5", "p=150 p__string=1.5"}, {"date", "1970-01-03", "p=2 p__string=1970-01-03"},
+		{"long", "n/a", `p__string=n/a field "p" doesn't fit the type long, and has stayed in its former column of the type string`},
+	} {
+		c := NewConverter(&table.Settings{Format: table.JSON, Columns: []table.Column{{Source: "p", Type: x[0]}}}, before, nil)
+		p, r := NewPromotion(c.Schema(), true), iceberg.Row{Fields: []iceberg.Value{2: iceberg.Text(x[1])}}
+		p.Apply(&r)
+		expect(t, []string{strings.TrimSpace(showMembers(p.Schema, r.Fields) + " " + r.Error)}, x[2])
+	}
 }
 
 func TestARowKeepsWhatItsColumnsRound(t *testing.T) {
@@ -196,7 +253,7 @@ func TestKeysThatAreDataGetNoColumns(t *testing.T) {
 	for i := range 1000 {
 		names = append(names, fmt.Sprintf(`{"n": 1, "name%d": 1}`, i))
 	}
-	if got := convert(t, c, names...); c.leaves != 1 || got[999] != "n=1 ~" {
+	if got := convert(t, c, names...); c.leaves != 1 || got[999] != `n=1 ! field "name999" has no column: the records have too many different fields` {
 		t.Errorf("in one batch: %d columns, %q", c.leaves, got[999])
 	}
 	for _, v := range names[:300] {
@@ -221,9 +278,10 @@ func TestNestedJSON(t *testing.T) {
 	expect(t, convert(t, c, `{"tags": ["a", null], "to": {"city": "Oslo", "zip": 1}, "stock": {"4711": {"n": 1}}, "lines": [{"n": 1}, {"sum": 0.5}]}`, `{"tags": [], "to": {}}`),
 		"tags=(a) to=(city=Oslo zip=1) stock=(4711 (n=1)) lines=((n=1) (sum=0.5))", "tags=() to=()")
 	expect(t, convert(t, c, `{"to": {"zip": "N1", "at": [1.5]}, "stock": {"a": {"n": 2}}}`, `{"to": "home"}`, `{"stock": {"a": {"n": 1}, "a": {}}}`),
-		"to=(zip__string=N1 at=(1.5)) stock=(a (n=2))", "to__string=home", `! field "stock" is {"a": {"n": 1}, "a": {}}, and its column has the type map<string, struct<n: long>>`)
-	expect(t, typesOf(c), "tags list<string>", "to struct<city: string, zip: long, zip__string: string, at: list<double>>", "stock map<string, struct<n: long>>",
-		"lines list<struct<n: long, sum: double>>", "to__string string")
+		`to=(at=(1.5)) stock=(a (n=2)) ! field "to.zip" is "N1", and its column has the type long`,
+		`! field "to" is "home", and its column has the type struct<city: string, zip: long, at: list<double>>`, `! field "stock" is {"a": {"n": 1}, "a": {}}, and its column has the type map<string, struct<n: long>>`)
+	expect(t, typesOf(c), "tags list<string>", "to struct<city: string, zip: long, at: list<double>>", "stock map<string, struct<n: long>>",
+		"lines list<struct<n: long, sum: double>>")
 	expect(t, convert(t, c, `{"lines": [`+strings.Repeat("{},", maxStructs)+`{}]}`), "! "+errTooLarge.Error())
 	expect(t, convert(t, c, `{"deep": `+strings.Repeat("[", maxDepth+2)+"1"+strings.Repeat("]", maxDepth+2)+"}"),
 		"deep="+strings.Repeat("(", maxDepth)+"[[1]]"+strings.Repeat(")", maxDepth))
@@ -246,16 +304,16 @@ func TestLongIDsAmongFractionsInOneValue(t *testing.T) {
 	c := newConverter(table.JSON, table.Nested, nil)
 	convert(t, c, `{"point": [1, 0.5]}`)
 	expect(t, convert(t, c, `{"point": [1801396800000000001, 0.5], "rows": [[0.5], [18446744073709551615]], "by": {"1": 0.5, "2": 9007199254740993}}`),
-		"point__list_string=(1801396800000000001 0.5) rows=((0.5) (18446744073709551615)) by=(1 0.5 2 9007199254740993)")
+		`rows=((0.5) (18446744073709551615)) by=(1 0.5 2 9007199254740993) ! field "point" is [1801396800000000001, 0.5], and its column has the type list<double>`)
 }
 
-// The control plane refuses a commit with more, so the table would fail for good.
 func TestLongIDsAmongFractionsInAMapThatExists(t *testing.T) {
 	c := newConverter(table.JSON, table.Nested, nil)
 	convert(t, c, `{"m":{"11111":1.5}}`)
-	expect(t, convert(t, c, `{"m":{"a":1.5,"b":9007199254740993}}`), "m__map_string=(a 1.5 b 9007199254740993)")
+	expect(t, convert(t, c, `{"m":{"a":1.5,"b":9007199254740993}}`), `! field "m" is {"a":1.5,"b":9007199254740993}, and its column has the type map<string, double>`)
 }
 
+// The control plane refuses a commit with more, so the table would fail for good.
 func TestTheTextOfTypesHasALimit(t *testing.T) {
 	long := strings.Repeat("x", maxName)
 	deep := strings.Repeat(`{"`+long+`":`, maxDepth) + "1" + strings.Repeat("}", maxDepth)
@@ -387,10 +445,10 @@ func TestSchemasOfARegistry(t *testing.T) {
 	expect(t, convert(t, c, first, encoded(t, 2, fmt.Sprintf(orderV2, address), map[string]any{"id": 1 << 40, "at": true, "to": map[string]any{"city": "Oslo"}}),
 		framed(3, `{"price": 10, "due": "1970-01-02", "extra": true}`), framed(4, ""), framed(9, ""), first+"x", "{}"),
 		"id=1 note=é at=5000 sum=-125",
-		"id=1099511627776 at__boolean=true to=(city=Oslo)",
+		`id=1099511627776 to=(city=Oslo) ! field "at" is true, and its column has the type timestamptz`,
 		"price=10 due=1 extra=true", "! the value doesn't match schema 4: the record's message indexes name no message of the schema", "! the schema registry has no schema 9, or not all that it refers to",
 		"! the value doesn't match schema 1: 1 bytes are left over", "! the value doesn't begin with a schema id")
-	expect(t, typesOf(c), "id long", "note string", "at timestamptz", "sum decimal(9, 2)", "at__boolean boolean", "to struct<city: string>", "price double", "due date", "extra boolean")
+	expect(t, typesOf(c), "id long", "note string", "at timestamptz", "sum decimal(9, 2)", "to struct<city: string>", "price double", "due date", "extra boolean")
 }
 
 func TestARegistryThatIsAway(t *testing.T) {

@@ -20,6 +20,9 @@ type Converter struct {
 	root  *index // of the schema
 	row   filling
 	owned struct{ tombstone, schemaID, recordName int } // positions in the schema, or -1
+	large map[int]bool                                  // by id: columns with a whole number that a double would round
+	// Files returns the files that the table has from before the converter. It may be called often, and be nil if there are none.
+	Files func() ([]iceberg.DataFile, error)
 
 	registry *RegistryClient
 	// Topic is asked before the registry. It may be nil.
@@ -40,18 +43,21 @@ type Converter struct {
 type filling struct {
 	iceberg.Row
 	kept    bool // the columns don't have all of the value
-	lacks   bool // a further column could change that
+	lacks   bool // a new column could change that
 	wanting bool // the row only notes which columns it lacks
 	number  int  // counts the rows that were converted
 	items   int  // of its lists and maps
 	structs int  // among the items
+
+	widening widening // that would let a value fit
+	large    bool     // Converter.large may lack a column
 }
 
 // NewConverter returns a converter for a table. Its schema has at once the columns that the settings ask for. The registry may be nil.
 func NewConverter(s *table.Settings, columns iceberg.Schema, registry *RegistryClient) *Converter {
 	c := &Converter{
 		format: s.Format, growth: newGrowth(s.Layout, columns), registry: registry,
-		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, needed: map[need]bool{},
+		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, needed: map[need]bool{}, large: map[int]bool{},
 	}
 	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, s.Format != table.Raw)
 	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, s.Format == table.Registry)
@@ -73,8 +79,8 @@ func (c *Converter) Chosen(source string) int { return c.chosenColumn(source) }
 func (c *Converter) Unreachable() error { return c.unreachable }
 
 // Convert calls write with a copy of each row that has Fields and an Error for its Value. The copy is valid until write returns. grown
-// says that the schema has changed since the last call of write. To choose the type of a new column, Convert looks at all the rows,
-// so pass many. If it fails, the converter can't be used.
+// says that the schema has changed since the last call of write. To tell new fields from keys that are data, Convert looks at all
+// the rows, so pass many. If it fails, the converter can't be used.
 func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(r *iceberg.Row, grown bool) error) error {
 	schemas, err := c.schemasOf(ctx, rows)
 	if err != nil {
@@ -91,6 +97,12 @@ func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(
 				return err
 			}
 			c.fill(&rows[i], schemas[i])
+		}
+		if err := c.widenFor(&rows[i], schemas[i]); err != nil {
+			return err
+		}
+		if c.row.large {
+			c.noteLarge(c.schema, c.row.Fields)
 		}
 		if !c.row.kept {
 			c.row.Value = nil

@@ -1,7 +1,7 @@
 // Package columns turns the values of records into the columns of a table.
 //
-// Each field gets a column when it first has a value, or when a schema names it. Iceberg can only widen a column a little, so a field
-// whose values have several types gets a further column for each. A value goes to the first column of its field that holds it exactly.
+// Each field gets a column when it first has a value, or when a schema names it. Later values are converted to its type, and a column of
+// numbers gets a wider type if it needs one. A value that is not in its field's column makes its row a misfit.
 //
 // No record is refused, and no value changes without a trace. A row is in one of three states:
 //

@@ -74,33 +74,34 @@ func (g *growth) own(name string, t iceberg.Type, needed bool) int {
 	return len(g.schema) - 1
 }
 
-// choose gives a field the type that the table's owner has chosen. If no column of the field has that type or can be widened to it, the
-// field gets a further column.
+// choose gives a field the type that the table's owner has chosen. If the field's column can't be widened to it, it gets a successor.
 func (g *growth) choose(source string, t iceberg.Type) {
 	if g.chosen[source] = t; g.chosenColumn(source) >= 0 {
 		return
 	}
-	own := columnsOf(g.schema, source)
-	if n := len(own); n > 0 && g.schema[own[n-1]].Type.Widens(t) {
-		g.schema[own[n-1]].Type = t
+	switch i := columnOf(g.schema, source); {
+	case i >= 0 && g.schema[i].Type.Widens(t):
+		g.schema[i].Type = t
 		g.changed()
-	} else if g.leaves < table.MaxColumns {
+	case g.leaves >= table.MaxColumns:
+	case i >= 0:
+		g.leaves++
+		addSuccessor(&g.schema, iceberg.Column{ID: g.newID(), Type: t, Source: source})
+	default:
 		g.add(&g.schema, member{source, &shape{kind: t}}, false, 0)
 	}
 }
 
-// chosenColumn returns the position of the column that has a field's chosen type, or has been widened from that type. -1: there is none.
+// chosenColumn returns the position of a field's column if it has the chosen type, or has been widened from that type. Otherwise it is -1.
 func (g *growth) chosenColumn(source string) int {
 	t, chosen := g.chosen[source]
-	for _, i := range slices.Backward(columnsOf(g.schema, source)) {
-		if has := g.schema[i].Type; chosen && (has == t || t.Widens(has)) {
-			return i
-		}
+	if i := columnOf(g.schema, source); chosen && i >= 0 && (g.schema[i].Type == t || t.Widens(g.schema[i].Type)) {
+		return i
 	}
 	return -1
 }
 
-// columnsOf returns the positions of a field's columns.
+// columnsOf returns the positions of a field's columns. Only the first has the field's name. The others are former columns or successors.
 func columnsOf(columns iceberg.Schema, source string) (positions []int) {
 	for i := range columns {
 		if columns[i].Source == source && !columns[i].Own() {
@@ -110,7 +111,7 @@ func columnsOf(columns iceberg.Schema, source string) (positions []int) {
 	return positions
 }
 
-// needAll gives fields columns that hold their shapes, as far as there is room.
+// needAll gives fields columns for their shapes, as far as there is room. A field that has a column gets no other.
 func (g *growth) needAll(columns *iceberg.Schema, members []member, depth int) {
 	if depth == 0 {
 		g.steps = maxSteps
@@ -120,7 +121,11 @@ func (g *growth) needAll(columns *iceberg.Schema, members []member, depth int) {
 		if g.steps--; g.steps < 0 {
 			return
 		}
-		if len(m.source) > table.MaxSource || g.extendField(*columns, m, depth) || g.leaves >= table.MaxColumns {
+		if at := columnOf(*columns, m.source); at >= 0 {
+			g.extend(&(*columns)[at], m.shape, depth)
+			continue
+		}
+		if len(m.source) > table.MaxSource || g.leaves >= table.MaxColumns {
 			continue
 		}
 		room := max(1, table.MaxColumns-g.leaves-(len(members)-1-i)) // each later field gets at least one column
@@ -137,54 +142,44 @@ func (g *growth) needAll(columns *iceberg.Schema, members []member, depth int) {
 	}
 }
 
-// extendField reports whether a field needs no new column for a shape, if need be after one of its columns was extended.
-func (g *growth) extendField(columns iceberg.Schema, m member, depth int) bool {
-	if depth == 0 {
-		if i := g.chosenColumn(m.source); i >= 0 {
-			g.extend(&columns[i], m.shape, false, depth)
-			return true
-		}
-	}
-	for n, i := range columnsOf(columns, m.source) {
-		if g.extend(&columns[i], m.shape, n > 0, depth) {
-			return true
-		}
-	}
-	return false
-}
-
-// extend widens a column or adds members to it, and reports whether it then holds a shape.
-func (g *growth) extend(c *iceberg.Column, s *shape, further bool, depth int) bool {
+// extend widens a column in place for a shape, or adds members to it.
+func (g *growth) extend(c *iceberg.Column, s *shape, depth int) {
 	switch {
-	case s.kind == "":
-	case c.Type == iceberg.String:
-		return s.kind == iceberg.String || s.kind.Nested() || (!further && !s.bytes)
 	case c.Type.Widens(s.kind):
 		c.Type = s.kind
 		g.changed()
 	case !c.Type.Nested() || c.Type != s.kind:
-		return holds(c.Type, s.kind)
 	case c.Type == iceberg.Struct:
-		g.needAll(&c.Parts, s.members, depth+1)
+		g.extendStruct(c, s, depth)
 	default:
-		return g.extend(c.Item(), s.item, false, depth+1)
+		g.extend(c.Item(), s.item, depth+1)
 	}
-	return true
 }
 
-// add appends a column for a field. contested says that another new field would get the same name.
-func (g *growth) add(columns *iceberg.Schema, m member, contested bool, depth int) {
-	c, own := g.column(m.shape, depth), columnsOf(*columns, m.source)
-	c.Source = strings.Clone(m.source) // so that the schema doesn't keep the record
-	if _, chosen := g.chosen[m.source]; len(own) > 0 && (depth > 0 || !chosen) {
-		c.Type = roomier((*columns)[own[0]].Type, c.Type)
-	}
-	switch {
-	case g.classic():
-		c.Name = numbered(classicName(c.Source), *columns)
-	case len(own) > 0:
-		c.Name = furtherName((*columns)[own[0]].Name, &c, *columns)
+// extendStruct adds members to a struct. A record's fields stay where they are if the record becomes a branch of a union, or stops being one.
+func (g *growth) extendStruct(c *iceberg.Column, s *shape, depth int) {
+	hasColumn := func(m member) bool { return columnOf(c.Parts, m.source) >= 0 }
+	switch branch := (member{s.record, s}); {
+	case s.union && !slices.ContainsFunc(s.members, hasColumn):
+		for _, m := range s.members {
+			if m.kind == iceberg.Struct {
+				g.needAll(&c.Parts, m.members, depth+1)
+			}
+		}
+	case s.record != "" && hasColumn(branch) && !s.has(s.record):
+		g.needAll(&c.Parts, []member{branch}, depth+1)
 	default:
+		g.needAll(&c.Parts, s.members, depth+1)
+	}
+}
+
+// add appends a column for a new field. contested says that another new field would get the same name.
+func (g *growth) add(columns *iceberg.Schema, m member, contested bool, depth int) {
+	c := g.column(m.shape, depth)
+	c.Source = strings.Clone(m.source) // so that the schema doesn't keep the record
+	if g.classic() {
+		c.Name = numbered(classicName(c.Source), *columns)
+	} else {
 		c.Name = firstName(c.Source, contested, *columns)
 	}
 	*columns = append(*columns, c)

@@ -11,17 +11,11 @@ import (
 
 // wants collects the fields of some rows that lack a column, in the order in which they appear.
 type wants struct {
-	all    []*want
-	byKey  map[wantKey]*want
-	widest int // the most of these fields in one row
-	row    int // the number of the last row
-	inRow  int // how many of these fields it has
-}
-
-// wantKey keeps the kinds of values apart if the field has a column, because then each kind gets a further one.
-type wantKey struct {
-	source string
-	kind   iceberg.Type
+	all      []*want
+	bySource map[string]*want
+	widest   int // the most of these fields in one row
+	row      int // the number of the last row
+	inRow    int // how many of these fields it has
 }
 
 type want struct {
@@ -37,35 +31,25 @@ func (x *index) want(source string, s *shape, row int) {
 	if s == nil {
 		return
 	}
-	w, key := &x.wanted, wantKey{source: source}
-	if positions := x.bySource[source]; len(positions) > 0 {
-		if x.columns[positions[0]].Type == iceberg.Map {
-			s = s.asMap()
-			s.keepLongIDs()
-		}
-		if key.kind = s.kind; s.kind.Numeric() {
-			key.kind = iceberg.Double
-		}
-	}
+	w := &x.wanted
 	if w.row != row {
 		w.row, w.inRow = row, 0
 	}
 	w.inRow++
 	w.widest = max(w.widest, w.inRow)
-	if known := w.byKey[key]; known != nil {
+	if known := w.bySource[source]; known != nil {
 		known.seen++
-		known.merge(s)
+		known.follow(s)
 	} else if len(w.all) < maxWants {
-		if w.byKey == nil {
-			w.byKey = map[wantKey]*want{}
+		if w.bySource == nil {
+			w.bySource = map[string]*want{}
 		}
-		w.byKey[key] = &want{member{source, s}, 1}
-		w.all = append(w.all, w.byKey[key])
+		w.bySource[source] = &want{member{source, s}, 1}
+		w.all = append(w.all, w.bySource[source])
 	}
 }
 
-// infer adds the columns that rows lack. A new column has the narrowest type for all values of its field. A few values may not fit even
-// that type, such as a long id among fractions, so infer repeats until no column is added.
+// infer adds the columns that rows lack. It repeats until no column is added, because a new struct may lack members.
 func (c *Converter) infer(ctx context.Context, rows []iceberg.Row, schemas []*registered) error {
 	c.row.wanting = true
 	for changes := -1; changes != c.changes; c.reindex() {
@@ -101,7 +85,7 @@ func (c *Converter) admitted(x *index, rows int) (all []member) {
 	room, doubtful := half-c.leaves, unstable(len(x.wanted.all), x.wanted.widest)
 	for _, w := range x.wanted.all {
 		switch frequent := w.seen >= max(2, rows/20); {
-		case c.classic() || frequent || len(x.bySource[w.source]) > 0:
+		case c.classic() || frequent:
 		case !doubtful && c.leaves < half:
 		case room > 0 && w.seen > 1:
 			room--

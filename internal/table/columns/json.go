@@ -77,6 +77,15 @@ func (v jsonValue) each(f func(key string, part jsonValue, null bool) bool) {
 	v.ForEach(func(key, part gjson.Result) bool { return f(key.Str, jsonValue{part}, part.Type == gjson.Null) })
 }
 
+func (v jsonValue) inStruct(*index) (jsonValue, fitness) { return v, exact }
+
+func (v jsonValue) numberType() iceberg.Type {
+	if v.Type == gjson.String {
+		return quotedType(v.Str)
+	}
+	return v.primitive()
+}
+
 func (v jsonValue) describe() string { return v.Raw }
 
 func (v jsonValue) shape(g *growth) *shape { return v.shapeAt(g, 0) }
@@ -87,7 +96,8 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 		return &shape{}
 	case v.Type != gjson.JSON || g.layout != table.Nested || depth == maxDepth:
 		if t := v.primitive(); t != longID || !g.classic() {
-			return &shape{kind: t, large: (t == iceberg.Long || t == longID) && math.Abs(v.Num) >= exactDouble}
+			_, asLong := v.fit(target{Type: iceberg.Long})
+			return &shape{kind: t, large: (t == iceberg.Long || t == longID) && math.Abs(v.Num) >= exactDouble, notLong: asLong == unfit}
 		}
 		return &shape{kind: iceberg.String}
 	}
@@ -100,7 +110,7 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 			s = s.asMap()
 		}
 		if s.kind == iceberg.Struct {
-			s.add(member{key, part.shapeAt(g, depth+1)})
+			s.add(member{key, part.shapeAt(g, depth+1)}, (*shape).merge)
 		} else {
 			s.item.merge(part.shapeAt(g, depth+1))
 		}
@@ -138,7 +148,7 @@ func (v jsonValue) fit(to target) (iceberg.Value, fitness) {
 	switch {
 	case to.Type == iceberg.String && v.Type == gjson.String:
 		return iceberg.Text(v.Str), exact
-	case to.Type == iceberg.String && (!to.further || v.primitive() == iceberg.String || v.primitive() == longID):
+	case to.Type == iceberg.String:
 		return iceberg.Text(v.Raw), exact
 	case to.Type == iceberg.Boolean && v.IsBool():
 		return exactly(parquet.BooleanValue(v.Bool()))
@@ -179,25 +189,33 @@ func fitWhole(n int64, to target) (iceberg.Value, fitness) {
 	return fitInteger(n, to.Type)
 }
 
-// fitString parses a string for a column whose type a schema or the table's owner has chosen.
+// fitString parses a string for a column of another type.
 func fitString(s string, to target) (iceberg.Value, fitness) {
 	switch {
 	case to.Type == iceberg.Date || isTime(to.Type):
 		return fitTimeText(s, to.Type) // digits alone may be a Unix time or a date such as 20270131
+	case to.Type == iceberg.Boolean && (s == "true" || s == "false"):
+		return exactly(parquet.BooleanValue(s == "true"))
 	case to.chosen && to.Type == iceberg.Binary:
 		if b, err := base64.StdEncoding.DecodeString(s); err == nil {
 			return iceberg.Bytes(b), exact
 		}
-	case to.chosen:
+	default:
 		return fitNumberText(s, to)
 	}
 	return iceberg.Value{}, unfit
 }
 
-// fitNumberText is for numbers in quotes, as exchanges write prices and Protobuf writes longs.
+// fitNumberText is for numbers in quotes, as exchanges write prices and Protobuf writes longs. Unless the owner has asked for the type,
+// the text must be a number as JSON has it: 007 would lose its zeros.
 func fitNumberText(s string, to target) (iceberg.Value, fitness) {
-	if n := gjson.Parse(s); n.Type == gjson.Number && json.Valid([]byte(s)) {
+	if n := gjson.Parse(s); n.Type == gjson.Number && json.Valid([]byte(s)) && (to.chosen || n.Raw == s) {
 		return jsonValue{n}.fitNumber(to)
+	} else if to.chosen {
+		return fitDecimalText(s, to.Type)
 	}
-	return fitDecimalText(s, to.Type)
+	return iceberg.Value{}, unfit
 }
+
+// quotedType returns the type for a number in quotes. For other text, it returns a type that is not for numbers or doesn't hold the text.
+func quotedType(s string) iceberg.Type { return jsonValue{gjson.Parse(s)}.primitive() }

@@ -82,8 +82,8 @@ func firstName(source string, contested bool, taken iceberg.Schema) string {
 	return numbered(name, taken)
 }
 
-// furtherName returns the name for a further column of a field, such as price__double.
-func furtherName(first string, c *iceberg.Column, taken iceberg.Schema) string {
+// formerName returns the name for a column that another has replaced, such as price__long.
+func formerName(first string, c *iceberg.Column, taken iceberg.Schema) string {
 	kind, _, _ := strings.Cut(string(c.Type), "(")
 	if c.Type == iceberg.List || c.Type == iceberg.Map {
 		item, _, _ := strings.Cut(string(c.Item().Type), "(")

@@ -14,6 +14,10 @@ type datum[D any] interface {
 	is(kind iceberg.Type) bool
 	// each calls f with the members, elements or entries of a nested value, until f returns false.
 	each(f func(key string, part D, null bool) bool)
+	// inStruct returns the value whose members belong in those of a struct.
+	inStruct(x *index) (D, fitness)
+	// numberType returns the type that the value needs if it is a number, also one in quotes.
+	numberType() iceberg.Type
 	// fit returns the value for a primitive column.
 	fit(to target) (iceberg.Value, fitness)
 	// shape returns the shape of the columns that the value needs, or nil if its schema has asked for them.
@@ -25,8 +29,7 @@ type datum[D any] interface {
 // target is a primitive column that a value may go to.
 type target struct {
 	iceberg.Type
-	chosen  bool // the owner has asked for the type, so text and numbers are parsed
-	further bool // the field has an earlier column, so this column takes only values that have no better type
+	chosen bool // the owner has asked for the type, so text and numbers may be times or bytes
 }
 
 // fitness says how well a column holds a value.
@@ -41,10 +44,10 @@ const (
 // index finds the columns of the table, or the parts of a nested column.
 type index struct {
 	columns  iceberg.Schema
-	path     string           // of the fields around them, for messages
-	bySource map[string][]int // positions of the columns that a field may fill
-	parts    []*index         // by position; nil for primitive columns
-	chosen   []bool           // by position
+	path     string         // of the fields around them, for messages
+	bySource map[string]int // position of the column that takes a field's values
+	parts    []*index       // by position; nil for primitive columns
+	chosen   []bool         // by position
 	wanted   wants
 }
 
@@ -52,17 +55,19 @@ func (c *Converter) reindex() {
 	c.root = newIndex(c.schema, "")
 	for source := range c.chosen {
 		if i := c.chosenColumn(source); i >= 0 {
-			c.root.bySource[source], c.root.chosen[i] = []int{i}, true
+			c.root.chosen[i] = true
 		}
 	}
 }
 
 func newIndex(columns iceberg.Schema, path string) *index {
-	x := &index{columns: columns, path: path, bySource: map[string][]int{}, parts: make([]*index, len(columns)), chosen: make([]bool, len(columns))}
+	x := &index{columns: columns, path: path, bySource: map[string]int{}, parts: make([]*index, len(columns)), chosen: make([]bool, len(columns))}
 	for i := range columns {
 		column := &columns[i]
-		if !column.Own() {
-			x.bySource[column.Source] = append(x.bySource[column.Source], i)
+		if _, known := x.bySource[column.Source]; known && !column.Own() {
+			x.bySource[column.Source] = columnOf(columns, column.Source)
+		} else if !column.Own() {
+			x.bySource[column.Source] = i
 		}
 		if column.Type.Nested() && column.Name == "" {
 			x.parts[i] = newIndex(column.Parts, path)
@@ -78,52 +83,50 @@ func placeMembers[D datum[D]](c *Converter, x *index, d D, values []iceberg.Valu
 	d.each(func(source string, member D, null bool) bool {
 		if !null {
 			place(c, x, source, member, values)
-		} else if slices.ContainsFunc(x.bySource[source], func(i int) bool { return !values[i].IsNull() }) {
+		} else if i, known := x.bySource[source]; known && !values[i].IsNull() {
 			c.misfit("field %.40q appears twice", x.path+source) // most consumers would take the null
 		}
 		return true
 	})
 }
 
-// place puts the value of a field into the first column that holds it exactly, or else into the first that holds a value near it.
+// place puts the value of a field into its column.
 func place[D datum[D]](c *Converter, x *index, source string, d D, values []iceberg.Value) {
-	positions := x.bySource[source]
-	for _, i := range positions {
-		if !values[i].IsNull() {
-			c.misfit("field %.40q appears twice", x.path+source)
-			values[i] = iceberg.Value{}
-		}
+	i, known := x.bySource[source]
+	if !known {
+		lackColumn(c, x, source, d)
+		return
 	}
-	var best iceberg.Value
-	at, how := -1, unfit
-	for n := 0; n < len(positions) && how != exact; n++ {
-		if v, f := fit(c, x, positions[n], n > 0, d); f > how {
-			best, at, how = v, positions[n], f
-		}
+	if !values[i].IsNull() {
+		c.misfit("field %.40q appears twice", x.path+source)
+		values[i] = iceberg.Value{}
 	}
-	switch {
+	switch v, how := fit(c, x, i, d); {
 	case how != unfit:
-		values[at], c.row.kept = best, c.row.kept || how == near
-		return
-	case len(positions) > 0 && !x.chosen[positions[0]] && !c.row.tooLarge() && d.shape(&c.growth).empty():
+		values[i], c.row.kept = v, c.row.kept || how == near
+	case !x.chosen[i] && !c.row.tooLarge() && d.shape(&c.growth).empty():
 		c.row.kept = true // such as [] for an object without members, as PHP writes it
-		return
-	case len(positions) > 0:
-		c.misfit("field %.40q is %.40s, and its column has the type %.100s", x.path+source, d.describe(), x.columns[positions[0]].TypeText())
-		if x.chosen[positions[0]] || c.row.tooLarge() {
-			return
-		}
+	default:
+		c.misfit("field %.40q is %.40s, and its column has the type %.100s", x.path+source, d.describe(), x.columns[i].TypeText())
+	}
+}
+
+// lackColumn handles the value of a field that has no column.
+func lackColumn[D datum[D]](c *Converter, x *index, source string, d D) {
+	switch c.row.kept = true; {
 	case !c.classic() && isID(source):
-		c.row.kept = true
-		return
 	case len(source) > table.MaxSource:
 		c.misfit("field %.40q has a name of more than %d bytes", x.path+source, table.MaxSource)
-		return
 	case c.leaves >= table.MaxColumns:
 		c.misfit("field %.40q has no column: a table has at most %d", x.path+source, table.MaxColumns)
-	}
-	if c.row.kept, c.row.lacks = true, c.leaves < table.MaxColumns; c.row.wanting {
-		x.want(source, d.shape(&c.growth), c.row.number)
+	default:
+		s := d.shape(&c.growth)
+		if c.row.lacks = true; !s.empty() { // if the field gets a column later, it has null in this row
+			c.misfit("field %.40q has no column: the records have too many different fields", x.path+source)
+		}
+		if c.row.wanting {
+			x.want(source, s, c.row.number)
+		}
 	}
 }
 
@@ -136,19 +139,27 @@ const (
 func (f *filling) tooLarge() bool { return f.items > maxItems || f.structs > maxStructs }
 
 // fit returns a value for the column at a position.
-func fit[D datum[D]](c *Converter, x *index, position int, further bool, d D) (v iceberg.Value, how fitness) {
+func fit[D datum[D]](c *Converter, x *index, position int, d D) (v iceberg.Value, how fitness) {
 	column, parts := &x.columns[position], x.parts[position]
 	switch {
 	case parts == nil:
-		return d.fit(target{column.Type, x.chosen[position], further})
+		v, how = d.fit(target{column.Type, x.chosen[position]})
+		if how == unfit && !x.chosen[position] {
+			askToWiden(c, column, d)
+		} else if isLargeLong(v, column) && !c.large[column.ID] {
+			c.row.large = true
+		}
+		return v, how
 	case !d.is(column.Type):
 		return v, unfit
 	case column.Type != iceberg.Struct:
 		return fitItems(c, column.Type, parts, d)
 	}
-	v.Parts = make([]iceberg.Value, len(column.Parts))
-	placeMembers(c, parts, d, v.Parts)
-	return v, exact
+	if d, how = d.inStruct(parts); how != unfit {
+		v.Parts = make([]iceberg.Value, len(column.Parts))
+		placeMembers(c, parts, d, v.Parts)
+	}
+	return v, how
 }
 
 // fitItems returns a list or a map, which fits as well as its worst item.
@@ -164,7 +175,7 @@ func fitItems[D datum[D]](c *Converter, kind iceberg.Type, x *index, d D) (icebe
 			c.misfit("%s", errTooLarge)
 			f = unfit
 		} else if !null {
-			v, f = fit(c, x, last, false, part)
+			v, f = fit(c, x, last, part)
 		}
 		if kind == iceberg.Map {
 			k, valid := text(key)

@@ -1,107 +1,172 @@
 package columns
 
 import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
 	"math/big"
 	"slices"
+	"strconv"
+	"time"
+
+	"github.com/tidwall/gjson"
 
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// Promotion makes a further column of numbers the first column of its field, with the field's name. Iceberg can't turn a long into a
-// double, so this is how sum(price) stays right when whole prices are followed by a fraction. All files must be rewritten for it.
+// Promotion copies the values of older rows to the successors of their columns. Iceberg can't turn a long into a double, so this is how
+// sum(price) stays right when whole prices are followed by a fraction. A successor gets its field's name when all files have it.
 //
-// The former first column stays, because older snapshots have their values in it.
+// The former column keeps its values, because queries read it until then, and so do those of older snapshots.
 type Promotion struct {
-	Schema iceberg.Schema
+	Schema iceberg.Schema // of the rows that Apply takes
 	moves  []move
+	c      Converter
 }
 
-// move takes values from one column to another, among the parts of the column at the end of a path of positions.
+// move fills one column from the other columns of its field, among the parts of the column at the end of a path of positions.
 type move struct {
-	path     []int
-	from, to int
+	path []int
+	from []int
+	to   int
 }
 
-// Promotion returns what can be promoted in a table with the converter's schema and some files, or nil.
-func (c *Converter) Promotion(files []iceberg.DataFile) *Promotion {
-	p := &Promotion{Schema: c.Schema()}
-	if c.classic() { // its columns never change their names
+// NewPromotion returns nil if a schema has no successors. If last is set, they have their fields' names in the result's schema.
+func NewPromotion(schema iceberg.Schema, last bool) *Promotion {
+	p := &Promotion{Schema: schema.Clone()}
+	if p.find(p.Schema, nil, last); len(p.moves) == 0 {
 		return nil
 	}
-	if p.find(c, p.Schema, nil, files); len(p.moves) == 0 {
-		return nil
-	}
+	p.c.root = newIndex(p.Schema, "")
+	p.c.row.wanting = true // so that no value asks for another type
 	return p
 }
 
-func (p *Promotion) find(c *Converter, columns iceberg.Schema, path []int, files []iceberg.DataFile) {
+func (p *Promotion) find(columns iceberg.Schema, path []int, last bool) {
 	for i := range columns {
-		first := &columns[i]
-		if own := columnsOf(columns, first.Source); first.Name != "" && len(own) > 1 && own[0] == i {
-			if chosen := c.chosenColumn(first.Source); len(path) == 0 && chosen >= 0 {
-				own = []int{chosen}
-			}
-			if n := slices.IndexFunc(own, func(j int) bool { return takesOver(&columns[j], first, files) }); n >= 0 {
-				former := &columns[own[n]]
-				*first, *former = *former, *first
-				first.Name = former.Name
-				former.Name = furtherName(first.Name, former, columns)
-				p.moves = append(p.moves, move{path, own[n], i})
+		if own := columnsOf(columns, columns[i].Source); columns[i].Name != "" && len(own) > 1 && own[0] == i {
+			if to := current(columns, own); to != i {
+				if last {
+					promote(columns, own)
+					to = i
+				}
+				p.moves = append(p.moves, move{path, slices.DeleteFunc(own, func(j int) bool { return j == to }), to})
 			}
 		}
-		p.find(c, first.Parts, append(slices.Clip(path), i), files)
+		p.find(columns[i].Parts, append(slices.Clip(path), i), last)
 	}
 }
 
-// takesOver reports whether a column holds all numbers that another column has in some files, and more.
-func takesOver(to, from *iceberg.Column, files []iceberg.DataFile) bool {
-	switch {
-	case to.Type == from.Type:
-		return (to.Type == iceberg.List || to.Type == iceberg.Map) && takesOver(to.Item(), from.Item(), files)
-	case from.Type != iceberg.Int && from.Type != iceberg.Long:
-		return from.Type.Numeric() && holds(to.Type, from.Type)
+// promote gives the last successor among a field's columns the first position and the field's name, and names the others after their types.
+func promote(columns iceberg.Schema, own []int) {
+	first, name := own[0], columns[own[0]].Name
+	i := current(columns, own)
+	columns[first], columns[i] = columns[i], columns[first]
+	for columns[first].Name = name; i != first; i = current(columns, own) {
+		columns[i].Name = formerName(name, &columns[i], columns)
 	}
-	return to.Type.Numeric() && to.Type != iceberg.Int && !slices.ContainsFunc(files, func(f iceberg.DataFile) bool {
-		lower, upper, _ := f.Bounds(from.ID)
-		_, low := fitInteger(lower, to.Type)
-		_, high := fitInteger(upper, to.Type)
-		return low != exact || high != exact
+}
+
+// Needs reports whether a file has values that a successor lacks. A file that has the successor was written with all its values.
+func (p *Promotion) Needs(f *iceberg.DataFile) bool {
+	return slices.ContainsFunc(p.moves, func(m move) bool {
+		columns := p.Schema
+		for _, i := range m.path {
+			columns = columns[i].Parts
+		}
+		written, _ := f.Has(&columns[m.to])
+		return !written && slices.ContainsFunc(m.from, func(i int) bool { _, values := f.Has(&columns[i]); return values })
 	})
 }
 
-// Apply moves the values of a row that was read with p.Schema.
+// Apply copies the values of a row that was read with p.Schema. If a chosen type doesn't hold a value, the row gets an error.
 func (p *Promotion) Apply(r *iceberg.Row) {
 	for _, m := range p.moves {
-		m.apply(p.Schema, r.Fields, m.path)
+		p.apply(&m, p.c.root, r, r.Fields, m.path)
 	}
 }
 
-func (m *move) apply(columns iceberg.Schema, values []iceberg.Value, path []int) {
+func (p *Promotion) apply(m *move, x *index, r *iceberg.Row, values []iceberg.Value, path []int) {
 	if len(path) > 0 {
-		for i := path[0]; i < len(values); i += len(columns) {
-			m.apply(columns[path[0]].Parts, values[i].Parts, path[1:])
+		for i := path[0]; i < len(values); i += len(x.columns) {
+			p.apply(m, x.parts[path[0]], r, values[i].Parts, path[1:])
 		}
-	} else if len(values) > 0 && !values[m.from].IsNull() {
-		if v, how := converted(values[m.from], &columns[m.from], &columns[m.to]); how == exact {
-			values[m.from], values[m.to] = iceberg.Value{}, v
+		return
+	}
+	if len(values) == 0 || !values[m.to].IsNull() {
+		return
+	}
+	x.chosen[m.to] = true // so that text is parsed
+	var unconverted *iceberg.Column
+	for _, i := range m.from {
+		if values[i].IsNull() {
+			continue
 		}
+		p.c.row.items = 0
+		if v, how := fit(&p.c, x, m.to, asJSON(&x.columns[i], values[i], x.columns[m.to].Type)); how != unfit {
+			values[m.to] = v
+			return
+		}
+		unconverted = &x.columns[i]
+	}
+	if unconverted != nil && r.Error == "" {
+		r.Error = fmt.Sprintf("field %.40q doesn't fit the type %.60s, and has stayed in its former column of the type %.60s",
+			x.path+unconverted.Source, x.columns[m.to].TypeText(), unconverted.TypeText())
 	}
 }
 
-func converted(v iceberg.Value, from, to *iceberg.Column) (_ iceberg.Value, how fitness) {
-	switch _, scale, decimal := from.Type.Digits(); {
-	case v.IsNull() || from.Type == iceberg.String:
-		return v, exact
-	case decimal:
-		return fitDecimal(new(big.Rat).SetFrac(v.Unscaled(), iceberg.PowerOfTen(scale)), to.Type)
-	case from.Type == iceberg.Float:
-		return fitFloat(float64(v.Float()), to.Type)
-	case !from.Type.Nested():
-		return fitInteger(v.Unscaled().Int64(), to.Type)
+// asJSON returns the value of a column as a record could have it. to is the type of the column that is to take it.
+func asJSON(c *iceberg.Column, v iceberg.Value, to iceberg.Type) jsonValue {
+	switch {
+	case c.Type == iceberg.String && to == iceberg.Binary:
+		return jsonValue{gjson.Result{Type: gjson.String, Str: base64.StdEncoding.EncodeToString(v.ByteArray())}}
+	case c.Type == iceberg.Long:
+		return jsonValue{gjson.Parse(strconv.FormatInt(v.Int64(), 10))}
 	}
-	parts, how := make([]iceberg.Value, len(v.Parts)), exact
-	for i := 0; i < len(parts) && how == exact; i++ {
-		parts[i], how = converted(v.Parts[i], &from.Parts[i%len(from.Parts)], &to.Parts[i%len(to.Parts)])
+	text, _ := json.Marshal(plainValue(c, v)) // it fails only for NaN and infinity, which are strings here
+	return jsonValue{gjson.ParseBytes(text)}
+}
+
+func plainValue(c *iceberg.Column, v iceberg.Value) any {
+	if v.IsNull() {
+		return nil
 	}
-	return iceberg.Value{Parts: parts}, how
+	switch c.Type {
+	case iceberg.Boolean:
+		return v.Boolean()
+	case iceberg.String:
+		return string(v.ByteArray())
+	case iceberg.Binary:
+		return base64.StdEncoding.EncodeToString(v.ByteArray())
+	case iceberg.Float:
+		return plainFloat(v.Float(), float64(v.Float()))
+	case iceberg.Double:
+		return plainFloat(v.Double(), v.Double())
+	case iceberg.Date:
+		return time.Unix(0, 0).UTC().AddDate(0, 0, int(v.Int32())).Format(time.DateOnly)
+	case iceberg.Timestamp, iceberg.Timestamptz:
+		return time.UnixMicro(v.Int64()).UTC().Format(timeLayouts[c.Type])
+	case iceberg.List, iceberg.Map, iceberg.Struct:
+		return plainParts(c, v.Parts)
+	}
+	_, scale, _ := c.Type.Digits()
+	return json.Number(new(big.Rat).SetFrac(v.Unscaled(), iceberg.PowerOfTen(scale)).FloatString(scale))
+}
+
+func plainParts(c *iceberg.Column, parts []iceberg.Value) any {
+	elements, members := []any{}, map[string]any{}
+	for i, v := range parts {
+		switch part := &c.Parts[i%len(c.Parts)]; {
+		case c.Type == iceberg.List:
+			elements = append(elements, plainValue(part, v))
+		case c.Type == iceberg.Map && i%2 == 1:
+			members[string(parts[i-1].ByteArray())] = plainValue(part, v)
+		case c.Type == iceberg.Struct && members[part.Source] == nil:
+			members[part.Source] = plainValue(part, v)
+		}
+	}
+	if c.Type == iceberg.List {
+		return elements
+	}
+	return members
 }

@@ -18,50 +18,103 @@ import (
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// TestEveryValueComesBack writes random records in several commits. Their few fields change their types all the time. After promotions,
-// and read from the files, each row has its value in its columns or in kafka_value. None is a misfit.
-func TestEveryValueComesBack(t *testing.T) {
-	var rows, kept, promotions int
-	for seed := range uint64(60) {
-		g, p := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}, newPlace()
+// TestEveryValueIsInItsColumn converts random records, whose few fields change their types all the time. Read from the files, a row has
+// its values in the columns with their fields' names, or it has an error and its value. Other commits give the same rows.
+func TestEveryValueIsInItsColumn(t *testing.T) {
+	var rows, exact, misfits, promotions int
+	for seed := range uint64(120) {
+		g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
 		settings := table.Settings{Format: []string{table.JSON, table.Registry}[seed%2], Layout: []string{table.Nested, table.Standard, table.Classic}[seed%3]}
-		tab := iceberg.New(p, [16]byte{})
-		for range 5 {
-			batch := g.batch(settings.Format)
-			c := NewConverter(&settings, tab.Schema(), registryOf(t, g.schemas...))
-			w := must(tab.NewWriter(c.Schema(), 1<<20))
-			must(0, c.Convert(t.Context(), batch, func(r *iceberg.Row, grown bool) error {
-				if grown {
-					must(0, w.Evolve(t.Context(), c.Schema()))
+		var all []iceberg.Row
+		for range 3 {
+			all = append(all, g.batch(settings.Format)...)
+		}
+		var failed [2][3 * batchRows]bool
+		var numbers [2][3 * batchRows]any
+		for run, size := range []int{len(all), 1 + g.IntN(batchRows)} {
+			p := newPlace()
+			tab := iceberg.New(p, [16]byte{})
+			for batch := range slices.Chunk(all, size) {
+				c := NewConverter(&settings, tab.Schema(), registryOf(t, g.schemas...))
+				tab = appendRows(t, p, tab, c, batch)
+				if promotion := NewPromotion(tab.Schema(), true); promotion != nil {
+					promotions, tab = promotions+1, promoteRows(t, p, tab, promotion)
 				}
-				return w.Write(t.Context(), r)
-			}))
-			tab = commit(t, p, tab, iceberg.Change{Schema: c.Schema(), Add: must(w.Flush(t.Context()))})
-			files := must(tab.Files(t.Context()))
-			if promotion := c.Promotion(files); promotion != nil {
-				promotions, w = promotions+1, must(tab.NewWriter(promotion.Schema, 1<<20))
-				for i := range files {
-					must(0, p.EachRow(t.Context(), &files[i], promotion.Schema, func(r *iceberg.Row) error { promotion.Apply(r); return w.Write(t.Context(), r) }))
-				}
-				tab = commit(t, p, tab, iceberg.Change{Schema: promotion.Schema, Remove: files, Add: must(w.Flush(t.Context())), Merged: true})
+			}
+			for _, f := range must(tab.Files(t.Context())) {
+				must(0, p.EachRow(t.Context(), &f, tab.Schema(), func(r *iceberg.Row) error {
+					got := decoded(&iceberg.Column{Type: iceberg.Struct, Parts: tab.Schema()}, iceberg.Value{Parts: r.Fields})
+					want := g.wants[r.Offset]
+					rows, failed[run][r.Offset], numbers[run][r.Offset] = rows+1, r.Error != "", got.(map[string]any)["n"]
+					switch {
+					case (r.Value != nil || r.Error != "") && string(r.Value) != g.values[r.Offset]:
+						t.Fatalf("seed %d: %v has kept %q", seed, want, r.Value)
+					case r.Error != "":
+						misfits++
+					case r.Value == nil && same(got, want):
+						exact++
+					case r.Value == nil || !present(got, want):
+						t.Fatalf("seed %d: %v became %v without an error", seed, want, got)
+					}
+					return nil
+				}))
 			}
 		}
-		for _, f := range must(tab.Files(t.Context())) {
-			must(0, p.EachRow(t.Context(), &f, tab.Schema(), func(r *iceberg.Row) error {
-				got := decoded(&iceberg.Column{Type: iceberg.Struct, Parts: tab.Schema()}, iceberg.Value{Parts: r.Fields})
-				if rows++; r.Value != nil {
-					kept++
-				}
-				if r.Error != "" || (r.Value != nil && string(r.Value) != g.values[r.Offset]) || (r.Value == nil && !same(got, g.wants[r.Offset])) {
-					t.Fatalf("seed %d: %v became %v with the error %q", seed, g.wants[r.Offset], got, r.Error)
-				}
-				return nil
-			}))
+		// Whether keys are data, so that an object becomes a map, is judged from all records that arrive together.
+		if maps := settings.Format == table.JSON && settings.Layout == table.Nested; fmt.Sprint(numbers[0]) != fmt.Sprint(numbers[1]) || (failed[0] != failed[1] && !maps) {
+			t.Errorf("seed %d: the commits matter:\n%v\n%v", seed, failed, numbers)
 		}
 	}
-	if rows != 60*5*batchRows || kept > rows/5 || kept == 0 || promotions < 5 {
-		t.Errorf("%d rows, %d kept values, %d promotions", rows, kept, promotions)
+	if rows != 120*2*3*batchRows || exact < rows/3 || misfits < rows/20 || promotions < 10 {
+		t.Errorf("%d rows, %d exact, %d misfits, %d promotions", rows, exact, misfits, promotions)
 	}
+}
+
+func appendRows(t *testing.T, p *iceberg.Place, tab *iceberg.Table, c *Converter, rows []iceberg.Row) *iceberg.Table {
+	c.Files = func() ([]iceberg.DataFile, error) { return tab.Files(t.Context()) }
+	w := must(tab.NewWriter(c.Schema(), 1<<20))
+	must(0, c.Convert(t.Context(), rows, func(r *iceberg.Row, grown bool) error {
+		if grown {
+			must(0, w.Evolve(t.Context(), c.Schema()))
+		}
+		return w.Write(t.Context(), r)
+	}))
+	return commit(t, p, tab, iceberg.Change{Schema: c.Schema(), Add: must(w.Flush(t.Context()))})
+}
+
+func promoteRows(t *testing.T, p *iceberg.Place, tab *iceberg.Table, promotion *Promotion) *iceberg.Table {
+	files := slices.DeleteFunc(must(tab.Files(t.Context())), func(f iceberg.DataFile) bool { return !promotion.Needs(&f) })
+	w := must(tab.NewWriter(promotion.Schema, 1<<20))
+	for i := range files {
+		must(0, p.EachRow(t.Context(), &files[i], promotion.Schema, func(r *iceberg.Row) error { promotion.Apply(r); return w.Write(t.Context(), r) }))
+	}
+	return commit(t, p, tab, iceberg.Change{Schema: promotion.Schema, Remove: files, Add: must(w.Flush(t.Context())), Merged: true})
+}
+
+// present reports whether the columns have something for each value of a row that isn't exact. Keys that are data need no column.
+func present(got, want any) bool {
+	if _, isText := got.(string); isText {
+		return true
+	}
+	switch want := want.(type) {
+	case map[string]any:
+		members, _ := got.(map[string]any)
+		for key, v := range want {
+			if !isID(key) && !present(members[key], v) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		elements, _ := got.([]any)
+		for i, v := range want {
+			if !present(append(elements, make([]any, len(want))...)[i], v) {
+				return false
+			}
+		}
+		return true
+	}
+	return got != nil || want == nil
 }
 
 // commit opens the table anew, as the next task does.
@@ -111,6 +164,9 @@ func (g *generator) batch(format string) (rows []iceberg.Row) {
 
 func (g *generator) jsonObject(depth int, numbers []json.Number) map[string]any {
 	o := map[string]any{"n": pick(g, numbers...)}
+	if g.IntN(8) == 0 {
+		o["n"] = string(pick(g, numbers...))
+	}
 	for range g.IntN(3) {
 		o[pick(g, fieldNames...)] = g.jsonValue(depth-1, numbers)
 	}
@@ -188,7 +244,7 @@ func (g *generator) avroType(depth int) (string, values) {
 	return `"int"`, among(int32(10), int32(-2147483648))
 }
 
-// decoded returns a value as an engine would, with the names of the fields for those of their columns.
+// decoded returns a value as an engine would, with the names of the fields for those of their columns. It ignores former columns.
 func decoded(c *iceberg.Column, v iceberg.Value) any {
 	if v.IsNull() {
 		return nil
@@ -200,10 +256,7 @@ func decoded(c *iceberg.Column, v iceberg.Value) any {
 			elements = append(elements, decoded(p, part))
 		case c.Type == iceberg.Map && i%2 == 1:
 			members[v.Parts[i-1].String()] = decoded(p, part)
-		case c.Type == iceberg.Struct && !part.IsNull() && !p.Own():
-			if members[p.Source] != nil {
-				panic("two columns have a value of " + p.Source)
-			}
+		case c.Type == iceberg.Struct && !part.IsNull() && !p.Own() && columnsOf(c.Parts, p.Source)[0] == i:
 			members[p.Source] = decoded(p, part)
 		}
 	}
@@ -241,7 +294,7 @@ func same(got, want any) bool {
 	case nil:
 		return got == nil
 	case string:
-		return isText && text == want
+		return (isText && text == want) || (!isText && number(want) != nil && same(got, json.Number(want)))
 	case []byte:
 		return isText && (text == string(want) || text == base64.StdEncoding.EncodeToString(want))
 	case time.Time:

@@ -83,9 +83,19 @@ func TestChangesThatAvroAllows(t *testing.T) {
 	}
 	c := newConverter(table.Registry, table.Standard, registryOf(t, old, later))
 	convert(t, c, framed(1, ""))
-	expect(t, convert(t, c, value("abc"), value("\xff")), "sum=1234567800 s=abc n__double=1.5 rate__decimal=1", "sum=1234567800 n__double=1.5 rate__decimal=1 s__binary=\xff")
-	c.schema = c.Promotion(nil).Schema
-	expect(t, typesOf(c), "n double", "sum decimal(12, 2)", "rate decimal(7, 3)", "s string", "n__int int", "rate__decimal decimal(6, 2)", "s__binary binary")
+	expect(t, convert(t, c, value("abc"), value("\xff")), "sum=1234567800 s=abc n__next=1.5 rate__next=1",
+		`sum=1234567800 n__next=1.5 rate__next=1 ! field "s" is of the type bytes, and its column has the type string`)
+	c.schema = NewPromotion(c.schema, true).Schema
+	expect(t, typesOf(c), "n double", "sum decimal(12, 2)", "rate decimal(7, 3)", "s string", "n__int int", "rate__decimal decimal(6, 2)")
+}
+
+func TestARecordKeepsItsColumnsInsideAndOutsideOfAUnion(t *testing.T) {
+	paid, refunded := recordOf("shop.Paid", "id", `"int"`), recordOf("shop.Refunded", "id", `"int"`, "why", `"int"`)
+	registry := registryOf(t, recordOf("E", "event", `["null",`+paid+"]"), recordOf("E", "event", `["null",`+paid+","+refunded+`,"long"]`))
+	alone, inUnion := framed(1, "\x02\x02"), framed(2, "\x02\x02")
+	expect(t, convert(t, newConverter(table.Registry, table.Standard, registry), alone, inUnion, framed(2, "\x04\x02\x04"), framed(2, "\x06\x02")),
+		"event=(id=1)", "event=(id=1) ~", "event=(id=1 why=2) ~", `! field "event" is 1, and its column has the type struct<id: int, why: int>`)
+	expect(t, convert(t, newConverter(table.Registry, table.Standard, registry), inUnion, alone), "event=(paid=(id=1))", "event=(paid=(id=1))")
 }
 
 func TestNestedAvro(t *testing.T) {

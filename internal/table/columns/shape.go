@@ -15,6 +15,9 @@ type shape struct {
 	item    *shape       // of a list or a map
 	bytes   bool         // Avro's bytes, which may or may not be text
 	large   bool         // a value was a whole number that is too large for a double
+	notLong bool         // a value was a number that a long doesn't hold
+	settled bool         // a value was no number, so later numbers don't widen the type
+	record  string       // the name that an Avro record has as the branch of a union
 	union   bool         // a struct whose members are the branches of a union
 	dynamic bool         // one of Protobuf's messages for JSON, whose own fields are in no path of a filter
 
@@ -58,20 +61,44 @@ func (s *shape) leavesWithin(limit, levels int) (n int) {
 // empty reports whether values have suggested the shape, and none of them has shown a type.
 func (s *shape) empty() bool { return s != nil && s.leaves(0) == 0 }
 
-// merge changes a shape that values have suggested, so that it fits further values too. It uses up the other shape.
+// has reports whether a struct has a member.
+func (s *shape) has(source string) bool {
+	return slices.ContainsFunc(s.members, func(m member) bool { return m.source == source })
+}
+
+// follow changes the shape of a field's first values for a later value, as the field's column would change if it existed already. It uses
+// up the other shape.
+func (s *shape) follow(o *shape) {
+	switch {
+	case o.kind == "" || (o.empty() && !s.empty()):
+	case s.empty():
+		*s = *o
+	case s.kind == iceberg.Struct && o.kind == iceberg.Struct:
+		s.addAll(o, (*shape).follow)
+	case s.kind == iceberg.Struct && o.kind == iceberg.Map, s.kind == iceberg.Map && o.kind == iceberg.Struct:
+		*s = *s.asMap()
+		s.item.follow(o.asMap().item)
+	case s.kind == o.kind && s.item != nil:
+		s.item.follow(o.item)
+	case s.kind != iceberg.Long || s.settled:
+	case !o.kind.Numeric(): // it may be a number in quotes, which widens the column when its row is filled
+		s.settled = true
+	case !o.notLong:
+		s.large = s.large || o.large
+	case o.kind != iceberg.Double || !s.large:
+		s.kind = o.kind
+	}
+}
+
+// merge changes the shape of some items of one value, so that it fits a further item too. It uses up the other shape.
 func (s *shape) merge(o *shape) {
-	s.large = s.large || o.large
+	s.large, s.notLong = s.large || o.large, s.notLong || o.notLong
 	switch {
 	case o.kind == "":
 	case s.kind == "":
 		*s = *o
 	case s.kind == iceberg.Struct && o.kind == iceberg.Struct:
-		for _, m := range o.members {
-			s.add(m)
-		}
-		if s.widest = max(s.widest, o.widest); s.crowded() || unstable(len(s.members), s.widest) {
-			*s = *s.asMap()
-		}
+		s.addAll(o, (*shape).merge)
 	case s.kind == iceberg.Struct && o.kind == iceberg.Map, s.kind == iceberg.Map && o.kind == iceberg.Struct:
 		*s = *s.asMap()
 		s.item.merge(o.asMap().item)
@@ -86,10 +113,20 @@ func (s *shape) merge(o *shape) {
 	}
 }
 
-// add gives a struct a member, or merges the member that has the same name.
-func (s *shape) add(m member) {
+// addAll adds the members of another struct, and makes the struct a map if its keys look like data.
+func (s *shape) addAll(o *shape, combine func(s, o *shape)) {
+	for _, m := range o.members {
+		s.add(m, combine)
+	}
+	if s.widest = max(s.widest, o.widest); s.crowded() || unstable(len(s.members), s.widest) {
+		*s = *s.asMap()
+	}
+}
+
+// add gives a struct a member, or combines it with the member that has the same name.
+func (s *shape) add(m member, combine func(s, o *shape)) {
 	if i, known := s.positions[m.source]; known {
-		s.members[i].merge(m.shape)
+		combine(s.members[i].shape, m.shape)
 		return
 	}
 	s.positions[m.source] = len(s.members)
@@ -126,34 +163,6 @@ const manyKeys = 50
 func (s *shape) crowded() bool {
 	const half = table.MaxColumns / 2
 	return len(s.members) > table.MaxColumns || (len(s.members) > manyKeys && s.leaves(half) > half)
-}
-
-// holds reports whether a primitive column holds each value of another type exactly.
-func holds(column, t iceberg.Type) bool {
-	precision, scale, decimal := column.Digits()
-	p, s, other := t.Digits()
-	switch t {
-	case iceberg.Int:
-		p, other = 10, true
-	case iceberg.Long:
-		p, other = 19, true
-	}
-	return column == t || t.Widens(column) || (decimal && other && scale >= s && precision-scale >= p-s) ||
-		(column == iceberg.Double && t == iceberg.Int) || (column == iceberg.Binary && t == iceberg.String)
-}
-
-// roomier returns the type for a further column of numbers. If it can, it holds the values of the field's first column too.
-func roomier(first, t iceberg.Type) iceberg.Type {
-	precision, scale, decimal := t.Digits()
-	p, s, _ := first.Digits()
-	both := iceberg.Decimal(max(precision-scale, p-s)+max(scale, s), max(scale, s))
-	switch {
-	case decimal && both.Valid():
-		return both
-	case t == iceberg.Float && slices.Contains([]iceberg.Type{iceberg.Int, iceberg.Long}, first):
-		return iceberg.Double
-	}
-	return t
 }
 
 // keptIn returns what a filter has kept of a part of a value, and whether that is anything. A nil selection has all fields.

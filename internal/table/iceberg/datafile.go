@@ -65,6 +65,15 @@ func (f *DataFile) Bounds(id int) (lower, upper int64, ok bool) {
 	return s.lower, s.upper, true
 }
 
+// Has reports whether the file was written with a column, and whether it may have values there.
+func (f *DataFile) Has(c *Column) (written, values bool) {
+	if s := f.stats[c.ID]; s != nil && !c.Type.Nested() {
+		return true, s.values > s.nulls
+	}
+	written = slices.ContainsFunc(c.Parts, func(part Column) bool { written, _ := f.Has(&part); return written })
+	return written, written // the counts don't tell an empty list from null
+}
+
 // rowGroupBytes is the size of the values at which a row group ends. It goes by bytes, because records may have megabytes.
 const rowGroupBytes = 64 << 20
 

@@ -75,7 +75,7 @@ type Column struct {
 	Name string
 	Type Type
 	// Source is the name of the field in the records, which may have characters that a column's name can't. Several columns have the
-	// same Source if the field has values of several types.
+	// same Source if the field has changed its type.
 	Source string
 	// Parts are the members of a struct, the element of a list, or the key and the value of a map. Only members have names.
 	Parts Schema

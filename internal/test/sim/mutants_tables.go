@@ -106,9 +106,39 @@ var tableMutants = []Mutant{
 	},
 	{
 		Name: "promote a column without moving its values", Breaks: "a promoted column has all values of its field",
-		File: "internal/table/columns/promotion.go", In: "(*move).apply", Seeds: 60,
-		Old: "how == exact {",
-		New: "how == exact && !$on {",
+		File: "internal/table/columns/promotion.go", In: "(*Promotion).apply", Seeds: 60,
+		Old: "how != unfit {",
+		New: "how != unfit && !$on {",
+	},
+	{
+		Name: "promote a column before all files have it", Breaks: "a promoted column has all values of its field",
+		File: "jobs/tables_promote.go", In: "(*tableJob).promote", Seeds: 60,
+		Old: "last := n == len(files)",
+		New: "last := n == len(files) || $on",
+	},
+	{
+		Name: "merge files without the values of a successor", Breaks: "a promoted column has all values of its field",
+		File: "jobs/tables_maintain.go", In: "(*tableJob).maintain", Seeds: 400,
+		Old: "columns.NewPromotion(c.Schema, false)",
+		New: "map[bool]*columns.Promotion{false: columns.NewPromotion(c.Schema, false)}[$on]",
+	},
+	{
+		Name: "report the offsets of rows that wait for a promotion", Breaks: "I13: a table has each committed record",
+		File: "jobs/tables_append.go", In: "(*tableJob).append", Seeds: 60,
+		Old: "slices.Clone(j.Partitions)",
+		New: "slices.Clone(map[bool][]table.Partition{false: j.Partitions, true: j.partitions}[$on])",
+	},
+	{
+		Name: "let retention remove records that a table lacks", Breaks: "I13: retention waits a day for a table",
+		File: "control/tables_retention.go", In: "(*State).heldUntil", Seeds: 60,
+		Old: "t == nil ||",
+		New: "t == nil || $on ||",
+	},
+	{
+		Name: "hold records that the table has", Breaks: "retention waits only for records that a table lacks",
+		File: "control/tables_retention.go", In: "(*State).waitsFor", Seeds: 60,
+		Old: "max(nextOffset(t, p.index), p.logStart) < before",
+		New: "(max(nextOffset(t, p.index), p.logStart) < before || $on)",
 	},
 	{
 		Name: "store a file without the rows that waited for it", Breaks: "I13: a table has each committed record",

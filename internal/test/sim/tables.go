@@ -34,8 +34,11 @@ type tables struct {
 
 const (
 	// tablesEvery is the interval between seeds that also run this scenario.
-	tablesEvery  = 5
-	tablesFaults = 40 * time.Second
+	tablesEvery     = 5
+	tablesFaults    = 40 * time.Second
+	ordersRetention = time.Hour
+	// tableWait is how long retention waits for a table.
+	tableWait = 24 * time.Hour
 	// maxSkipped stays below the day for which log compaction waits for a table.
 	maxSkipped = 20 * time.Hour
 )
@@ -115,7 +118,7 @@ func (t *tables) newControlPlane() *controlPlane {
 		{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Limits: limits.Proto(), Rules: state.Rules}}},
 		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: tableShare, Bucket: "gs://lake"}}}},
 		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
-			Name: "orders", Id: ordersID[:], Partitions: 2, Share: tableShare, Config: map[string]string{"retention.ms": fmt.Sprint(time.Hour.Milliseconds())},
+			Name: "orders", Id: ordersID[:], Partitions: 2, Share: tableShare, Config: map[string]string{"retention.ms": fmt.Sprint(ordersRetention.Milliseconds())},
 		}}},
 		createCompacted(), first,
 	} {

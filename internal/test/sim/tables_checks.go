@@ -23,6 +23,8 @@ type tablesChecks struct {
 	t             *tables
 	w             *World
 	log           map[topic.Partition][]tableRecord // by offset
+	placedAt      map[topic.Partition][]int64       // state time, by offset
+	starts        map[topic.Partition]int64         // the log starts after the last command
 	deleted       map[topic.Partition]int64         // by DeleteRecords
 	files         map[string][]tableRow             // by key; files never change
 	had           map[uint64]map[tableRow]bool      // by table: its rows after the last task
@@ -46,16 +48,20 @@ type tableRow struct {
 func newTablesChecks(t *tables) *tablesChecks {
 	return &tablesChecks{
 		t: t, w: t.w, log: map[topic.Partition][]tableRecord{}, deleted: map[topic.Partition]int64{}, files: map[string][]tableRow{}, had: map[uint64]map[tableRow]bool{},
-		queued: map[string]bool{},
+		queued: map[string]bool{}, placedAt: map[topic.Partition][]int64{}, starts: map[topic.Partition]int64{},
 	}
 }
 
 func (k *tablesChecks) applied(s *state.State, c *controlpb.Command, r state.Result) {
 	for _, e := range r.Events {
 		for i := range e.Locations {
-			k.placed(&e.Locations[i])
+			l := &e.Locations[i]
+			for k.placed(l); len(k.placedAt[l.Partition]) < len(k.log[l.Partition]); {
+				k.placedAt[l.Partition] = append(k.placedAt[l.Partition], s.Time())
+			}
 		}
 	}
+	defer k.checkRetention(s)
 	switch d := c.GetDeleteRecords(); {
 	case d != nil:
 		for _, x := range k.w.checkTrims(s, d, r) {
@@ -102,12 +108,31 @@ func (k *tablesChecks) placed(l *segment.Location) {
 			}
 			value := string(r.Value)
 			if n, isJSON := strings.CutPrefix(value, `{"n": `); isJSON && l.Partition.Topic == ordersID {
-				value, _, _ = strings.Cut(n, ",")
+				value, _, _ = strings.Cut(strings.ReplaceAll(n, `"`, ""), ",")
 			}
 			log = append(log, tableRecord{value: value, open: b.IsTransactional(), row: !b.IsTransactional()})
 		}
 	}
 	k.log[l.Partition] = log
+}
+
+// checkRetention checks that a record which the table lacks is removed only by a trim, or after retention has waited for the table.
+func (k *tablesChecks) checkRetention(s *state.State) {
+	x, _ := s.TopicByID(ordersID)
+	t := s.TableOf(ordersID)
+	for i := range x.Partitions {
+		p, next := topic.Partition{Topic: ordersID, Index: i}, int64(0)
+		if int(i) < len(t.GetPartitions()) {
+			next = t.GetPartitions()[i].GetNext()
+		}
+		start := int64(startOf(s, p))
+		if t != nil && start > max(k.starts[p], next, k.deleted[p]) {
+			if until := max(k.placedAt[p][start-1]+ordersRetention.Milliseconds(), t.GetCreated()) + tableWait.Milliseconds(); s.Time() < until {
+				k.w.violated("I13: retention has removed offset %d of partition %d, which the table lacks, %d ms early", start-1, i, until-s.Time())
+			}
+		}
+		k.starts[p] = start
+	}
 }
 
 // lake reads the bucket without delays and faults.
@@ -160,10 +185,10 @@ func (k *tablesChecks) rows(t *controlpb.Table) (all []tableRow, err error) {
 	return all, err
 }
 
-// numberOf returns the field n of a row. Once the column n is a double, it must have all values.
+// numberOf returns the field n of a row. The column with that name must have all its values.
 func numberOf(schema iceberg.Schema, r *iceberg.Row) string {
 	for i, c := range schema {
-		if c.Source == "n" && c.Name != "n__long" && !r.Fields[i].IsNull() {
+		if c.Name == "n" && !r.Fields[i].IsNull() {
 			return r.Fields[i].String()
 		}
 	}
@@ -307,6 +332,10 @@ func (k *tablesChecks) lacking() string {
 			}
 			if stable := s.Plan(p, startOf(s, p), 1).LastStable; next < int64(stable) {
 				return fmt.Sprintf("table %s is at %d of %d in partition %d", t.GetTopic(), next, stable, i)
+			}
+			// A merged index entry expires with its newest record, so the oldest may stay somewhat longer.
+			if placed := k.placedAt[p][startOf(s, p):]; x.ID == ordersID && len(placed) > 0 && s.Time()-placed[0] > 2*ordersRetention.Milliseconds() {
+				return fmt.Sprintf("partition %d keeps expired records that its table has", i)
 			}
 		}
 		for row := range k.had[t.GetNumber()] {

@@ -64,8 +64,8 @@ func (t *tablesWriter) transact() {
 	})
 }
 
-// value returns a value that no other record has. Fields appear as time passes, whole numbers are followed by fractions, and
-// some values don't fit.
+// value returns a value that no other record has. Fields appear as time passes, whole numbers are followed by fractions, some
+// numbers are in quotes, and some values don't fit.
 func (t *tablesWriter) value() string {
 	t.written++
 	if t.w.rng.IntN(10) == 0 {
@@ -75,7 +75,11 @@ func (t *tablesWriter) value() string {
 	if t.w.rng.IntN(60) == 0 {
 		n += 0.5
 	}
-	return fmt.Sprintf(`{"n": %v, "lines": [{"field%d": true}]}`, n, t.written/100)
+	number := fmt.Sprint(n)
+	if t.written%13 == 0 {
+		number = `"` + number + `"`
+	}
+	return fmt.Sprintf(`{"n": %s, "lines": [{"field%d": true}]}`, number, t.written/100)
 }
 
 func (t *tablesWriter) commit() {

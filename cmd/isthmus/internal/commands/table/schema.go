@@ -19,11 +19,11 @@ import (
 func newTableSchema() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "schema TOPIC [FIELD=TYPE...]", Short: "Show the columns of a table, or fix the types of fields", Args: cobra.MinimumNArgs(1),
-		Long: `schema shows the columns of a table. With FIELD=TYPE it first fixes the type of a top-level field for further rows. FIELD is the name of
+		Long: `schema shows the columns of a table. With FIELD=TYPE it first fixes the type of a top-level field. FIELD is the name of
 the field or of its column. The types are ` + table.Types + `.
 
-Iceberg can widen int to long, float to double, and a decimal to more digits. For any other change the field gets a further column, and
-older rows stay in the first. If the new type holds all older numbers, a worker moves them, unless the table is large or classic.`,
+A worker converts the older rows. If the new type doesn't hold the value of one, that row gets a kafka_error, and the value stays in the
+former column, which is named after its type.`,
 		Example: "  isthmus table schema orders\n  isthmus table schema orders price=double 'total=decimal(12,2)'",
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
@@ -66,6 +66,9 @@ func tableColumns(t *client.Table) (all []columnRow) {
 		all = append(all, columnRow{table.Column{Name: c.Name, Type: c.TypeText()}, "record"})
 	}
 	converter := columns.NewConverter(&t.Settings, schemaOf(t.Columns), nil)
+	if p := columns.NewPromotion(converter.Schema(), true); p != nil {
+		converter = columns.NewConverter(&t.Settings, p.Schema, nil)
+	}
 	schema := converter.Schema()
 	for i, c := range schema {
 		row := columnRow{table.Column{Name: c.Name, Type: string(c.Type), Source: c.Source}, "values"}
