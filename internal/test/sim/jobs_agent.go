@@ -45,7 +45,7 @@ func (k *jobsAgent) start() {
 	c := jobs.Default()
 	c.Poll, c.Parallel, c.RequestTimeout, c.Attempts = k.w.between(time.Second, 3*time.Second), 1+k.w.rng.IntN(4), 6*time.Second, 2
 	c.RestMin, c.RestMax = time.Second, 4*time.Second
-	c.PromotedFiles = 2 // so that a wider type often takes several tasks
+	c.PromotedFiles = 1 // so that a wider type often takes several tasks
 	c.PageKeys, c.ReportKeys = 5+k.w.rng.IntN(100), 5+k.w.rng.IntN(100)
 	c.Memory = int64(300+k.w.rng.IntN(700)) * int64(1+9*k.w.rng.IntN(2))
 	worker, err := jobs.New(c, jobs.Deps{

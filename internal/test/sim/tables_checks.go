@@ -333,8 +333,9 @@ func (k *tablesChecks) lacking() string {
 			if stable := s.Plan(p, startOf(s, p), 1).LastStable; next < int64(stable) {
 				return fmt.Sprintf("table %s is at %d of %d in partition %d", t.GetTopic(), next, stable, i)
 			}
-			// A merged index entry expires with its newest record, so the oldest may stay somewhat longer.
-			if placed := k.placedAt[p][startOf(s, p):]; x.ID == ordersID && len(placed) > 0 && s.Time()-placed[0] > 2*ordersRetention.Milliseconds() {
+			// An open transaction keeps the table from the end. A merged index entry expires with its newest record, so the oldest stays longer.
+			placed, hasAll := k.placedAt[p][startOf(s, p):], next == int64(len(k.log[p]))
+			if x.ID == ordersID && hasAll && len(placed) > 0 && s.Time()-placed[0] > 2*ordersRetention.Milliseconds() {
 				return fmt.Sprintf("partition %d keeps expired records that its table has", i)
 			}
 		}

@@ -72,7 +72,8 @@ func (t *tablesWriter) value() string {
 		return fmt.Sprint("no JSON ", t.written)
 	}
 	n := float64(t.written)
-	if t.w.rng.IntN(60) == 0 {
+	// In half the runs, the first fraction comes when the table has many files.
+	if draw := t.w.rng.IntN(60); (draw == 0 && t.days > 1) || (draw < 4 && t.written > 70) {
 		n += 0.5
 	}
 	number := fmt.Sprint(n)
