@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-// ReadList reads a text with one value in each line, and returns the values in the form that InList takes. Equal sets have equal forms.
+// ReadList reads a text with one value in each line, and returns the values in the form that NewList takes. Equal sets have equal forms.
 // A value needs double quotes where it could be several.
 func ReadList(text string, most int) (string, error) {
 	var all []string
@@ -51,13 +51,24 @@ func operandOfLine(line string) (operand, error) {
 	return o, nil
 }
 
-// InList returns the condition that a field is in a list, whose name stands for its values. Those are from ReadList, or empty if they aren't
-// at hand. Such a condition can be compared with others, but must judge nothing.
-func InList(name, list, values string) (c Condition, err error) {
-	c = Condition{Field: strings.TrimSpace(name), operator: "=", list: list}
-	if values != "" {
-		c.values = sortedValues(strings.Split(values, "\n"))
+// List is a set of values, for which its name stands. All conditions with one List share its memory.
+type List struct {
+	name   string
+	values values
+}
+
+// NewList takes values from ReadList, or "" if they aren't at hand. A condition without them can be compared with others, but must judge
+// nothing.
+func NewList(name, values string) List {
+	if values == "" {
+		return List{name: name}
 	}
+	return List{name, sortedValues(strings.Split(values, "\n"))}
+}
+
+// InList returns the condition that a field is in a list.
+func InList(name string, list List) (c Condition, err error) {
+	c = Condition{Field: strings.TrimSpace(name), operator: "=", list: list.name, values: list.values}
 	c.Path, err = ParsePath(c.Field)
 	return c, err
 }

@@ -28,7 +28,7 @@ func TestAListIsReadAsPeopleSaveIt(t *testing.T) {
 
 func TestAListWithoutItsValuesImpliesOnlyItself(t *testing.T) {
 	of := func(name, values string) Condition {
-		c, _ := InList("a", name, values)
+		c, _ := InList("a", NewList(name, values))
 		return c
 	}
 	short, _ := ParseCondition("a in 8,7")
@@ -49,7 +49,7 @@ func FuzzReadList(f *testing.F) {
 		if again, err := ReadList(values, 100); again != values {
 			t.Errorf("%q becomes %q: %v", values, again, err)
 		}
-		c, _ := InList("a", "x", values)
+		c, _ := InList("a", NewList("x", values))
 		for line := range strings.SplitSeq(values, "\n") {
 			if holds, _ := c.Judge(Value{String, []byte(parseOperand(line).text)}); !holds {
 				t.Errorf("%q lacks %q", values, line)

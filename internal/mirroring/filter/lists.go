@@ -17,10 +17,11 @@ import (
 )
 
 // People write "FIELD in file PATH". That is stored as "FIELD in list NAME", and the values are beside the conditions. So a filter stays short
-// wherever it is shown. Earlier versions refuse both forms, because a value with a space needs quotes.
+// wherever it is shown. Earlier versions refuse both forms, because a value with a space needs quotes. The words are plain values after
+// a quote, and in "kind in file , link".
 var (
-	inFile = lazyregexp.New(`^([^=<>]+?)\s+(?i:in\s+file)\s+([^=<>]+)$`)
-	inList = lazyregexp.New(`^([^=<>]+?) in list ([0-9a-f]{16} \([0-9,]+ values?\))$`)
+	inFile = lazyregexp.New(`^([^=<>"]+?)\s+(?i:in\s+file)\s+([^=<>,\s][^=<>]*)$`)
+	inList = lazyregexp.New(`^([^=<>"]+?) in list ([0-9a-f]{16} \([0-9,]+ values?\))$`)
 )
 
 // MaxListFile bounds a file of values. It has room for UTF-16.
@@ -102,11 +103,30 @@ func FillLists(f *mirrorpb.Filter, known []*mirrorpb.List) {
 	}
 }
 
-// CheckLists refuses a filter with too many values, and one that lacks those of a list or has others than the name stands for.
-func CheckLists(f *mirrorpb.Filter) error {
+// checkCounts refuses a filter with too many conditions or lists.
+func checkCounts(f *mirrorpb.Filter) error {
+	if max(len(f.GetWhere()), len(f.GetLists())) > maxConditions {
+		return fmt.Errorf("where: a filter has at most %d conditions, and 'FIELD in A,B' counts as one", maxConditions)
+	}
+	return nil
+}
+
+// CheckSize refuses a filter whose conditions are too many or too long to look at. It parses nothing.
+func CheckSize(f *mirrorpb.Filter) error {
+	if err := checkCounts(f); err != nil {
+		return err
+	}
 	if len(strings.Join(f.GetWhere(), "")) > mirroring.MaxFilterBytes {
 		return fmt.Errorf("where: the conditions have more than %d KiB: put the values into a file, one in each line, and write 'FIELD in file ids.txt'",
 			mirroring.MaxFilterBytes>>10)
+	}
+	return nil
+}
+
+// CheckLists refuses a filter with too many values, and one that lacks those of a list or has others than the name stands for.
+func CheckLists(f *mirrorpb.Filter) error {
+	if err := CheckSize(f); err != nil {
+		return err
 	}
 	if values, bytes := mirroring.ListSize(f); values > mirroring.MaxListValues || bytes > mirroring.MaxListBytes {
 		return fmt.Errorf("where: the lists have more than %d values or %d MiB together, which is the limit", mirroring.MaxListValues, mirroring.MaxListBytes>>20)
@@ -122,10 +142,25 @@ func CheckLists(f *mirrorpb.Filter) error {
 	return nil
 }
 
-// ParseCondition reads an entry of where. lists may lack the values for it.
-func ParseCondition(text string, lists ...*mirrorpb.List) (field.Condition, error) {
+// parsedLists has a filter's lists by their names. Its conditions share them, because the limits count each list once.
+type parsedLists map[string]field.List
+
+func parseLists(f *mirrorpb.Filter) parsedLists {
+	all := parsedLists{}
+	for _, l := range NamedLists(f.GetWhere(), f.GetLists()...) {
+		all[l.GetName()] = field.NewList(l.GetName(), l.GetValues())
+	}
+	return all
+}
+
+// ParseCondition reads an entry of where, without the values of its list.
+func ParseCondition(text string) (field.Condition, error) {
+	return parseLists(&mirrorpb.Filter{Where: []string{text}}).condition(text)
+}
+
+func (all parsedLists) condition(text string) (field.Condition, error) {
 	if parts := inList.FindStringSubmatch(text); parts != nil {
-		return field.InList(parts[1], parts[2], ValuesOf(parts[2], lists))
+		return field.InList(parts[1], all[parts[2]])
 	}
 	if inFile.MatchString(text) { // the console must not read the files of its machine
 		return field.Condition{}, errors.New("only the command line and isthmus apply read values from a file")

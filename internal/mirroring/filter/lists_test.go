@@ -48,3 +48,43 @@ func TestTooManyValuesAreRefusedBeforeTheyAreSent(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesThatResembleAFileAreValues(t *testing.T) {
+	for text, value := range map[string]string{
+		`a in "not found in file system",x`:             "not found in file system",
+		`a in x,"b in list 0123456789abcdef (1 value)"`: "b in list 0123456789abcdef (1 value)",
+		`a="in file x"`:    "in file x",
+		`a in file , link`: "file",
+		`a in list ,set`:   "list",
+	} {
+		f := inFiles(t, "", text)
+		if v := source(nil).apply(filterOf(0, f), record.Content{Value: []byte(`{"a":"` + value + `"}`)}); v.Passed == nil || len(f.GetLists()) > 0 {
+			t.Errorf("%s: %v, %+v", text, f, v)
+		}
+	}
+	if f := inFiles(t, "", `a in file "my ids"`); filter.ValuesOf(f.GetLists()[0].GetName(), f.GetLists()) != `"my ids"` {
+		t.Errorf("a path in quotes: %v", f)
+	}
+}
+
+func TestConditionsShareTheirList(t *testing.T) {
+	var ids strings.Builder
+	for i := range 5000 {
+		fmt.Fprintln(&ids, i)
+	}
+	allocations := func(conditions int) float64 {
+		var where, fields []string
+		for i := range conditions {
+			where, fields = append(where, fmt.Sprintf("f%d in file x", i)), append(fields, fmt.Sprintf(`"f%d":7`, i))
+		}
+		f, value := inFiles(t, ids.String(), where...), []byte("{"+strings.Join(fields, ",")+"}")
+		return testing.AllocsPerRun(1, func() {
+			if v := source(nil).apply(filterOf(0, f), record.Content{Value: value}); v.Passed == nil {
+				t.Errorf("%+v", v)
+			}
+		})
+	}
+	if one, all := allocations(1), allocations(32); all > 2*one {
+		t.Errorf("%.0f allocations for one condition, and %.0f for 32", one, all)
+	}
+}

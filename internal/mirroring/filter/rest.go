@@ -175,7 +175,6 @@ func (e *expansion) checkNames(texts []string) (notes []string, _ error) {
 		}
 		names = append(names, withoutStar(l.Path).String())
 	}
-	settled := e.Repeated && e.limit(e.asked) != nil && !slices.Contains(e.Have.GetKeep(), "*")
 	for _, text := range texts {
 		path := withoutStar(pathOf(text))
 		if len(path) == 0 || hasLeaf(known, path) {
@@ -183,13 +182,19 @@ func (e *expansion) checkNames(texts []string) (notes []string, _ error) {
 		}
 		near := units.Nearest(path.String(), names)
 		nearPasses := near != "" && !e.removes(pathOf(near))
-		if !settled || (nearPasses && len(e.leaves) > 0) {
+		if !e.settled(path) || (nearPasses && len(e.leaves) > 0) {
 			return nil, fmt.Errorf("no field %s is among those that would pass: %s%s", text, checkSpelling(printable.Line(near)), hint)
 		} else if nearPasses && lastPartsResemble(path, pathOf(near)) {
 			notes = append(notes, fmt.Sprintf("the filter keeps no field %s: %s", text, checkSpelling(near)))
 		}
 	}
 	return notes, nil
+}
+
+// settled reports whether the same request may have removed a field from the mirror's filter before. It would have left no * above it.
+func (e *expansion) settled(path field.Path) bool {
+	above := func(text string) bool { return isStar(text) && within(path, withoutStar(pathOf(text))) }
+	return e.Repeated && e.limit(e.asked) != nil && !slices.ContainsFunc(e.Have.GetKeep(), above)
 }
 
 // hasLeaf reports whether a field is a leaf, has one inside it, or may be inside one.

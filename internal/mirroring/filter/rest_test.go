@@ -123,3 +123,17 @@ func TestATypeWithoutListedFieldsGetsNoStar(t *testing.T) {
 		}
 	}
 }
+
+func TestATypoBelowAStarIsNoRepeatedRequest(t *testing.T) {
+	have, leaves := settingsOf("", "id customer.*", ""), leavesOf(`{"id":1,"note":"","customer":{"id":2,"phone":"1"}}`)
+	for drop, want := range map[string]string{
+		"customer.mobile": "no field customer.mobile",
+		"customer.phone":  "[id customer.id] <nil>",
+		"telephone":       "[id customer.id customer.phone] <nil>", // another mirror of the source may have it
+	} {
+		f, _, err := filter.Rest{Drop: []string{drop}, Have: have, Repeated: true}.Expand(have, leaves)
+		if got := fmt.Sprint(f.GetKeep(), err); !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", drop, got, want)
+		}
+	}
+}

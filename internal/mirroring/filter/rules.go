@@ -123,13 +123,15 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 		return nil, fmt.Errorf("envelope: %.40q is none of %s, %s and %s", f.GetEnvelope(), Debezium, DebeziumFull, NoEnvelope)
 	case f.GetEnvelope() != "" && !r.selects:
 		return nil, errors.New("envelope: it needs keep or hash")
-	case len(f.GetWhere()) > maxConditions:
-		return nil, fmt.Errorf("where: a filter has at most %d conditions, and 'FIELD in A,B' counts as one", maxConditions)
 	case len(f.GetWhere()) == 0 && !r.selects:
 		return nil, errors.New("filter: it needs where, keep or hash")
 	}
+	if err := checkCounts(f); err != nil {
+		return nil, err
+	}
+	lists := parseLists(f)
 	for _, text := range f.GetWhere() {
-		if err := r.addCondition(text, f.GetLists()); err != nil {
+		if err := r.addCondition(text, lists); err != nil {
 			return nil, fmt.Errorf("where: %w", err)
 		}
 	}
@@ -158,9 +160,9 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 	return r, nil
 }
 
-func (r *Rules) addCondition(text string, lists []*mirrorpb.List) (err error) {
+func (r *Rules) addCondition(text string, lists parsedLists) (err error) {
 	c := condition{text: text}
-	if c.Condition, err = ParseCondition(text, lists...); err != nil {
+	if c.Condition, err = lists.condition(text); err != nil {
 		return err
 	}
 	if c.about, err = parsePart(c.Field); err != nil {
