@@ -21,6 +21,8 @@ type Refilter struct {
 	NewSecret bool
 	DryRun    bool
 	OfSource  bool // the mirrors are all those of a source, so some may lack a field to drop
+
+	Stopped []*mirrorpb.Status // further mirrors of that source, which can't change
 }
 
 // Asked reports whether the user wants another filter.
@@ -32,7 +34,7 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 	if err != nil {
 		return nil, err
 	}
-	if err := r.Flags.checkDropped(all); r.OfSource && err != nil {
+	if err := r.Flags.checkDropped(slices.Concat(all, r.Stopped)); r.OfSource && err != nil {
 		return nil, err
 	}
 	p := &Plan{}

@@ -13,8 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
-// SelectFrom returns all mirrors of some sources, as --from names them. Each must have one. Stopped mirrors come last, so that one that
-// can't change keeps no other from changing.
+// SelectFrom returns all mirrors of some sources, as --from names them. Each must have one.
 func SelectFrom(ctx context.Context, o *cli.Operator, from []string) (chosen []*mirrorpb.Status, _ error) {
 	sources, err := parseSources(from)
 	if err != nil {
@@ -36,26 +35,32 @@ func SelectFrom(ctx context.Context, o *cli.Operator, from []string) (chosen []*
 			chosen = append(chosen, found...)
 		}
 	}
-	slices.SortFunc(chosen, func(a, b *mirrorpb.Status) int {
-		if order := int(a.GetMirror().GetState() - b.GetMirror().GetState()); order != 0 {
-			return order
-		}
-		return strings.Compare(a.GetTopic(), b.GetTopic())
-	})
+	slices.SortFunc(chosen, func(a, b *mirrorpb.Status) int { return strings.Compare(a.GetTopic(), b.GetTopic()) })
 	return slices.Compact(chosen), nil
 }
 
 // checkDropped refuses a field to drop that none of some mirrors gets. Each alone may lack it, which is no sign of a typo.
 func (x *FilterFlags) checkDropped(all []*mirrorpb.Status) error {
 	for _, text := range splitLists(x.drop) {
-		part, err := filter.ParseSelected(strings.TrimSpace(strings.ReplaceAll(text, "\ufeff", "")))
-		gets := func(s *mirrorpb.Status) bool {
-			rules, err := filter.Parse(s.GetMirror().GetSettings().GetFilter())
-			return err != nil || rules.Of(filter.Part{Path: part.Path}) != nil || part.Path[len(part.Path)-1] == "*"
-		}
-		if err == nil && len(part.Path) > 0 && !slices.ContainsFunc(all, gets) { // Over reports the other mistakes
+		if !slices.ContainsFunc(all, func(s *mirrorpb.Status) bool { return mayGet(s, text) }) {
 			return usage.Error{Err: fmt.Errorf("--drop: none of these mirrors gets a field %s: check its spelling and letter case", text)}
 		}
 	}
 	return nil
+}
+
+// mayGet is false only if a mirror surely doesn't get a field to drop. Over reports a text that names no field.
+func mayGet(s *mirrorpb.Status, dropped string) bool {
+	part, err := filter.ParseSelected(strings.TrimSpace(strings.ReplaceAll(dropped, "\ufeff", "")))
+	if err != nil || len(part.Path) == 0 || part.Path[len(part.Path)-1] == "*" {
+		return true
+	}
+	rules, err := filter.Parse(s.GetMirror().GetSettings().GetFilter())
+	return err != nil || rules.Of(filter.Part{Path: part.Path}) != nil
+}
+
+// Spares reports whether the request asks nothing of a mirror's filter, or only to drop fields that the mirror doesn't get.
+func (r Refilter) Spares(s *mirrorpb.Status) bool {
+	replaces := slices.ContainsFunc([]string{"format", "envelope", "where", "keep", "hash", "keep-rest"}, r.Flags.flags.Changed)
+	return !r.Remove && !r.NewSecret && !replaces && !slices.ContainsFunc(splitLists(r.Flags.drop), func(text string) bool { return mayGet(s, text) })
 }

@@ -52,7 +52,7 @@ records it deletes, and asks on a terminal.
 		f.BoolVar(&history, "history", false, "copy the old records again with the filter, even if they then show more")
 		f.BoolVar(&deleteRecords, "delete-records", false, "in a script: let copying again delete a table's rows that the source no longer has")
 	})
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) (err error) {
 		if err := s.check(cmd); err != nil {
 			return err
 		}
@@ -76,6 +76,13 @@ records it deletes, and asks on a terminal.
 		all, err := choose(ctx)
 		if err != nil {
 			return err
+		}
+		if refilter.OfSource {
+			all, refilter.Stopped = setStoppedAside(s.cloud.Talk(o), all, refilter, s.over, trim, history)
+			if len(all) == 0 && len(refilter.Stopped) > 0 {
+				return errStopped(refilter.Stopped)
+			}
+			defer func() { err = errors.Join(err, errStopped(refilter.Stopped)) }()
 		}
 		var changes []*controlpb.AlterMirror
 		for _, m := range all {
