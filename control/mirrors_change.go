@@ -394,7 +394,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 			m.Version++
 		}
 		if refilters && s.rules >= base.RecopyRules {
-			m.AgentLevel, m.Listed = filterLevel, 0
+			m.AgentLevel, m.Listed, m.ListedNothing = filterLevel, 0, false
 		}
 		if q.GetWidens() {
 			s.noteWider(t)

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/base"
@@ -19,6 +21,8 @@ func (s *State) listedNews(m *mirrorpb.Mirror, listed *mirrorpb.Listed) *mirrorp
 // nothing is copied again, and it doesn't count as ever widened.
 func (s *State) list(m *mirrorpb.Mirror, t *topicEntry, keep []string) {
 	m = proto.CloneOf(m)
+	had := m.GetSettings().GetFilter().GetKeep()
+	m.ListedNothing = !slices.ContainsFunc(keep, func(text string) bool { return !slices.Contains(had, text) })
 	m.Settings.Filter.Keep, m.Listed = keep, s.clock.StateTime
 	s.putMirror(m)
 	for i := range t.slots { // the counts of paths are by their positions in the filter

@@ -53,3 +53,12 @@ func TestAStoredStarBecomesAListOnceAndKeepsItsRecords(t *testing.T) {
 	counts := b.first("copy").GetPosition().GetCounts()
 	b.equal([]any{counts.GetPassed(), counts.GetSince()}, "[5 []]")
 }
+
+func TestAMirrorNotesThatNothingHasReplacedItsStar(t *testing.T) {
+	b := newMirrorBed(t)
+	for name, keep := range map[string][]string{"bare": {"id"}, "listed": {"id", "c.city"}} {
+		b.ok(b.filtered(name, "orders", "acme", &mirrorpb.Filter{Format: "json", Keep: []string{"id", "c.*"}, Hash: []string{"c.email"}}))
+		b.report(name, &mirrorpb.Progress{Listed: &mirrorpb.Listed{Version: 1, Keep: keep}})
+		b.equal(b.MirrorOf(b.topic(name).ID).GetListedNothing(), fmt.Sprint(name == "bare"))
+	}
+}

@@ -9,18 +9,31 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // ChangeMirror creates, alters, deletes or promotes mirrors, or changes what they take from their sources. A refusal wraps *Refused.
 func (c *Client) ChangeMirror(ctx context.Context, r *controlpb.ChangeMirrorRequest) error {
-	got, err := controlpb.NewMirrorsServiceClient(c.conn(onceATerm)).ChangeMirror(ctx, safeForOlder(r))
+	got, err := controlpb.NewMirrorsServiceClient(c.conn(onceATerm)).ChangeMirror(ctx, safeForOlder(withoutOldValues(r)))
 	if err != nil {
 		return err
 	}
 	return refusalOf(got)
+}
+
+// withoutOldValues leaves the values of a mirror's present lists out of an alteration. Their names stand for them, and a request has room
+// only for the new ones.
+func withoutOldValues(r *controlpb.ChangeMirrorRequest) *controlpb.ChangeMirrorRequest {
+	if len(r.GetAlter().GetWas().GetFilter().GetLists()) > 0 {
+		r = proto.CloneOf(r)
+		r.GetAlter().Was = mirroring.WithoutValues(r.GetAlter().GetWas())
+	}
+	return r
 }
 
 // safeForOlder wraps a change that an older leader would misread, so that such a leader refuses it.

@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/mirrorwatch"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -43,6 +44,10 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	if q := r.GetAlter(); q != nil { // until admitAlteration knows better
 		q.HidesNothing, q.Widens = true, false
 	}
+	if err := filter.CheckSize(settingsOf(r).GetFilter()); err != nil { // before the state is held, since the work grows with the filter
+		return &controlpb.ChangeMirrorResponse{Error: int32(kafka.InvalidConfig), Reason: err.Error()}, nil
+	}
+	forgetFormats(cmp.Or(r.GetCreate().GetSeen(), r.GetPromote().GetSeen(), r.GetImport().GetSeen()))
 	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}
 	rand.Read(c.GetNewId()) // never fails
 	if !rights.Admin {
@@ -73,11 +78,11 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	}); err != nil || code != 0 {
 		return &controlpb.ChangeMirrorResponse{Error: int32(code), Reason: reason}, err
 	}
-	if now := s.clock(); !rights.Admin && !s.changesOf(rights, now).AllowN(now, weightOf(r)) {
-		return nil, fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, rights.Name, changesASecond)
-	}
 	if q := r.GetAlter(); q != nil {
 		q.Was = mirroring.WithoutValues(q.GetWas())
+	}
+	if now := s.clock(); !rights.Admin && !s.changesOf(rights, now).AllowN(now, weightOf(r)) {
+		return nil, fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, rights.Name, changesASecond)
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{By: s.author(who), Op: &controlpb.Command_Mirrors{Mirrors: c}})
 	if err != nil {

@@ -3,6 +3,8 @@ package server
 import (
 	"cmp"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -19,13 +21,15 @@ func fillLists(st *control.State, r *controlpb.ChangeMirrorRequest) {
 	}
 }
 
-// bytesOfChange is how many bytes of lists count as one change against an owner's rate, since they all enter the log.
+// settingsOf returns the settings that a change gives a mirror, or nil.
+func settingsOf(r *controlpb.ChangeMirrorRequest) *mirrorpb.Settings {
+	return cmp.Or(r.GetCreate().GetSettings(), r.GetAlter().GetSettings())
+}
+
+// bytesOfChange is how many bytes count as one change against an owner's rate, since they all enter the log.
 const bytesOfChange = 64 << 10
 
-func weightOf(r *controlpb.ChangeMirrorRequest) int {
-	_, bytes := mirroring.ListSize(cmp.Or(r.GetCreate().GetSettings(), r.GetAlter().GetSettings()).GetFilter())
-	return 1 + bytes/bytesOfChange
-}
+func weightOf(r *controlpb.ChangeMirrorRequest) int { return 1 + proto.Size(r)/bytesOfChange }
 
 // takeLists removes the values of lists from assignments, and returns those that an agent doesn't have.
 func takeLists(assignments []*mirrorpb.Assignment, has []string) (lacking []*mirrorpb.List) {

@@ -1,9 +1,14 @@
 package server
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
@@ -58,5 +63,46 @@ func TestTheValuesOfAListTravelOnlyToThoseWhoNeedThem(t *testing.T) {
 		if got := filter.ValuesOf(lists[0].GetName(), x.GetMirror().GetSettings().GetFilter().GetLists()); got != "" {
 			t.Errorf("an answer has the values: %v", x)
 		}
+	}
+}
+
+func TestAStarThatNothingHasReplacedIsAProblem(t *testing.T) {
+	m := &mirrorpb.Mirror{Listed: 1000}
+	if problems, warnings := starProblems(m, 2000), starWarnings(m, 2000); len(problems) > 0 || !strings.Contains(fmt.Sprint(warnings), "is now a list") {
+		t.Errorf("with a list: %q, %q", problems, warnings)
+	}
+	m.ListedNothing = true
+	if problems, warnings := starProblems(m, 2000), starWarnings(m, 2000); len(warnings) > 0 || !strings.Contains(fmt.Sprint(problems), "--keep") {
+		t.Errorf("without one: %q, %q", problems, warnings)
+	}
+}
+
+func TestAnOwnerReplacesOneFullListByAnother(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror().withGrantFor("part"), t.Context()
+	full := func(letter string) *mirrorpb.Filter {
+		list, err := filter.NewList([]byte(strings.Repeat(letter, mirroring.MaxListBytes)))
+		must(t, err)
+		return &mirrorpb.Filter{Format: "json", Where: []string{"id in list " + list.GetName()}, Lists: []*mirrorpb.List{list}}
+	}
+	must(t, w.op.PutBinding(ctx, client.Binding{Name: "both", Match: arnOf("both"), Own: []string{"hidden", "for-lab"}}))
+	create, alter := filteredMirror("part", "hidden-source", full("a")), refiltered("part", full("b"), true)
+	alter.GetAlter().Was = create.GetCreate().GetSettings()
+	must(t, w.op.ChangeMirror(ctx, create), w.person("both").ChangeMirror(ctx, alter))
+	if alter.GetAlter().GetWas().GetFilter().GetLists()[0].GetValues() == "" {
+		t.Error("the client has changed its caller's request")
+	}
+}
+
+// The state would say that there is no such mirror.
+func TestAHugeFilterIsRefusedBeforeTheStateIsRead(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t)
+	for i, f := range []*mirrorpb.Filter{
+		{Where: slices.Repeat([]string{"a=1"}, 33)},
+		{Where: []string{"a=1"}, Lists: slices.Repeat([]*mirrorpb.List{{Name: "x"}}, 33)},
+		{Where: []string{"a=" + strings.Repeat("1", mirroring.MaxFilterBytes)}},
+	} {
+		wantRefusal(t, i, w.person("own").ChangeMirror(t.Context(), refiltered("none", f, false)), "where: ")
 	}
 }

@@ -67,6 +67,7 @@ func (s *mirrorsService) logFollowed(ctx context.Context, group string, session 
 		}
 	}
 	for _, seen := range due {
+		forgetFormats(seen)
 		c := &controlpb.MirrorsCommand{
 			Session: session, Followed: &mirrorpb.SourceReport{Kafka: r.GetKafka(), NewTopics: withoutUnknown(seen)}, NewId: make([]byte, len(topic.ID{})),
 		}

@@ -175,7 +175,7 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 		return
 	}
 	x.FilterProblems, x.FilterWarnings = rules.Doubts(partitions)
-	x.FilterProblems = append(x.FilterProblems, rules.LostRows(reasons, withUnreadable)...)
+	x.FilterProblems = slices.Concat(starProblems(m, now), x.FilterProblems, rules.LostRows(reasons, withUnreadable))
 	if text := deleteProblem(st, x, rules); text != "" {
 		x.FilterProblems = append(x.FilterProblems, text)
 	}

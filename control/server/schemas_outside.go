@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
@@ -32,6 +33,7 @@ func (s *schemasService) serveCopier(ctx context.Context, session uint64, run fu
 // CopySchema gives a topic a schema of its outside registry.
 func (s *schemasService) CopySchema(ctx context.Context, r *controlpb.CopySchemaRequest) (answer *controlpb.CopySchemaResponse, err error) {
 	answer = &controlpb.CopySchemaResponse{}
+	s.node.Peek(func(st *control.State) { forgetTaken(r, st.Rules()) })
 	answer.Refusal, err = s.serveCopier(ctx, r.GetSession(), func(c schemaCall) error {
 		return c.parsing(ctx, func(step schemacheck.Step) error {
 			command, err := schemacheck.CopyCommand(r, step)

@@ -194,11 +194,12 @@ type Mirror struct {
 	FailedOver     bool                   `protobuf:"varint,12,opt,name=failed_over,json=failedOver,proto3" json:"failed_over,omitempty"`            // it was promoted without its source. From rules 17 on
 	ForPartner     bool                   `protobuf:"varint,13,opt,name=for_partner,json=forPartner,proto3" json:"for_partner,omitempty"`            // it pauses while nobody may read it. From rules 18 on
 	// From rules 18 on.
-	AgentLevel    uint32 `protobuf:"varint,14,opt,name=agent_level,json=agentLevel,proto3" json:"agent_level,omitempty"`    // agents below this feature level don't copy it
-	CopiedAgain   int64  `protobuf:"varint,15,opt,name=copied_again,json=copiedAgain,proto3" json:"copied_again,omitempty"` // when it last began to copy its source again
-	Narrowed      int64  `protobuf:"varint,16,opt,name=narrowed,proto3" json:"narrowed,omitempty"`                          // when it last did so to hide something
-	Start         int64  `protobuf:"varint,17,opt,name=start,proto3" json:"start,omitempty"`                                // it has no records from before the first one of this time; 0: it starts where its source does
-	Listed        int64  `protobuf:"varint,18,opt,name=listed,proto3" json:"listed,omitempty"`                              // from rules 18 on: when an agent replaced a * of the present filter by a list of fields
+	AgentLevel    uint32 `protobuf:"varint,14,opt,name=agent_level,json=agentLevel,proto3" json:"agent_level,omitempty"`          // agents below this feature level don't copy it
+	CopiedAgain   int64  `protobuf:"varint,15,opt,name=copied_again,json=copiedAgain,proto3" json:"copied_again,omitempty"`       // when it last began to copy its source again
+	Narrowed      int64  `protobuf:"varint,16,opt,name=narrowed,proto3" json:"narrowed,omitempty"`                                // when it last did so to hide something
+	Start         int64  `protobuf:"varint,17,opt,name=start,proto3" json:"start,omitempty"`                                      // it has no records from before the first one of this time; 0: it starts where its source does
+	Listed        int64  `protobuf:"varint,18,opt,name=listed,proto3" json:"listed,omitempty"`                                    // from rules 18 on: when an agent replaced a * of the present filter by a list of fields
+	ListedNothing bool   `protobuf:"varint,19,opt,name=listed_nothing,json=listedNothing,proto3" json:"listed_nothing,omitempty"` // with listed: that list added no name to the filter
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -350,6 +351,13 @@ func (x *Mirror) GetListed() int64 {
 		return x.Listed
 	}
 	return 0
+}
+
+func (x *Mirror) GetListedNothing() bool {
+	if x != nil {
+		return x.ListedNothing
+	}
+	return false
 }
 
 type Source struct {
@@ -3467,7 +3475,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xc1\x04\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xe8\x04\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -3489,7 +3497,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\fcopied_again\x18\x0f \x01(\x03R\vcopiedAgain\x12\x1a\n" +
 	"\bnarrowed\x18\x10 \x01(\x03R\bnarrowed\x12\x14\n" +
 	"\x05start\x18\x11 \x01(\x03R\x05start\x12\x16\n" +
-	"\x06listed\x18\x12 \x01(\x03R\x06listedJ\x04\b\n" +
+	"\x06listed\x18\x12 \x01(\x03R\x06listed\x12%\n" +
+	"\x0elisted_nothing\x18\x13 \x01(\bR\rlistedNothingJ\x04\b\n" +
 	"\x10\v\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +

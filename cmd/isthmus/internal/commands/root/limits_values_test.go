@@ -153,7 +153,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"token issuers that operators add for agents":                                                                  {c(access, "maxAgentIssuers"), c(access, "maxAudiences")},
 		"a group's requests above 32KiB that the control plane works on or slows down, except JoinGroup and SyncGroup": {int64(tunnel.Default().MaxRequestBytes)},
 
-		"size of one call by a person without admin":                                      {c(service, "maxAccessChange"), c(service, "maxSharingChange"), c(service, "maxTableChange")},
+		"size of one call by a person without admin":                                      {c(service, "maxAccessChange"), c(service, "maxSharingChange"), c(service, "maxTableChange"), c(service, "maxMirrorChange")},
 		"grants for tables in one [role](../operate/catalog.md#access-to-tables)":         {c("iam/clouds/cloudpolicy", "GoogleConditions")},
 		"time to match topics or transactional ids, for one request of a group at a time": {time.Duration(c(tunnels, "maxMatching"))},
 		"a pushed metric's name":                                            {c(pushed, "maxName")},

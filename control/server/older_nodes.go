@@ -1,0 +1,22 @@
+package server
+
+import (
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+// A node stops at a field in the log that it doesn't know. So the leader removes those that upgraded agents send before all nodes are
+// upgraded.
+
+// forgetFormats removes the formats from an agent's answer, which may be nil. The state never needs them.
+func forgetFormats(seen *mirrorpb.Answer) {
+	for _, t := range seen.GetTopics() {
+		t.Formats = nil
+	}
+}
+
+// forgetTaken clears a field that has no effect under earlier rules.
+func forgetTaken(r *controlpb.CopySchemaRequest, rules uint32) {
+	r.Taken = r.GetTaken() && rules >= base.DerivedSchemaRules
+}
