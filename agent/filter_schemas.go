@@ -57,10 +57,10 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 }
 
 // register implements mirror.Deps.RegisterSchema.
-func (f filterSchemas) register(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (id int32, err error) {
-	origin := &controlpb.Derivation{Source: from.Bundle().GetSchema().GetId(), Filter: m.GetVersion()}
+func (f filterSchemas) register(ctx context.Context, m *mirrorpb.Mirror, d filter.Derivation, from, derived *formats.Schema) (id int32, err error) {
+	origin := &controlpb.Derivation{Source: from.Bundle().GetSchema().GetId(), Filter: m.GetVersion(), OfHeader: d.OfHeader()}
 	if kafka := m.GetSource().GetKafka(); kafka != "" {
-		if origin.Source, origin.Version, err = f.outside[kafka].Origin(ctx, m.GetSource().GetTopic(), tag); err != nil {
+		if origin.Source, origin.Version, err = f.outside[kafka].Origin(ctx, m.GetSource().GetTopic(), d.Tag); err != nil {
 			return 0, err
 		}
 	}
@@ -70,6 +70,8 @@ func (f filterSchemas) register(ctx context.Context, m *mirrorpb.Mirror, tag sch
 		return id, nil
 	case code == schema.Unsupported, errors.Is(err, client.ErrOlder):
 		return 0, errors.New("a schema without the dropped fields " + base.NeedsUpgrade)
+	case code == schema.Conflict && d.OfHeader():
+		return 0, filter.ErrHeaderSchemas
 	case code == schema.NotPermitted: // the refusal would tell how much of its budget the group uses
 		f.log.Warn(m.GetSource().GetTopic(), "cannot register a schema for a mirror", "topic", m.GetSource().GetTopic(), "error", err)
 		return 0, errors.New("the mirror has too many schemas, or its group has used up its --schema-bytes. The agent's log says which")

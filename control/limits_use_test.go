@@ -20,7 +20,7 @@ var withoutWarning = map[string]string{
 		MaxAddress MaxAgent MaxChain MaxDecisions MaxFreshness MaxGap MaxGroupName MaxIdentity MaxInt32 MaxInt64 maxAudiences maxClusterID
 		maxExternalID maxFileFaults maxFilterBytes maxLabelBytes maxLongText maxMirrorOffset maxPrefix maxPrefixes maxRegion maxResourceBytes
 		maxShareRoles maxTablesHash maxShortText maxSourceBytes maxTokenLife MaxInt MaxSkip maxPatternReaders`,
-	"it limits one topic or consumer group":           `MaxGroupBytes MaxShareGroupMembers MaxShareGroupTopics MaxOfSource MaxOfTopic`,
+	"it limits one topic or consumer group":           `MaxGroupBytes MaxShareGroupMembers MaxShareGroupTopics MaxOfSource MaxOfTopic maxOfHeaders`,
 	"only the person who adds one more is refused":    `maxOwnerFilterBytes maxWaitingRequests maxGuestUsers MaxPatterns MaxRegistries`,
 	"it limits owners, and an operator may exceed it": `maxTopics maxPartitions`,
 	"old entries give way":                            `MaxNodes MaxAuditEvents`,

@@ -13,6 +13,12 @@ func (h registryHost) Copies(session uint64, id topic.ID) bool {
 	return known && m.GetState() == following && h.s.copies(x, m, h.s.topics.byID[id])
 }
 
+// IsOlder implements registry.Host.
+func (h registryHost) IsOlder(session uint64) bool {
+	x, known := h.s.sessions.byID.Get(session)
+	return known && x.level < filterLevel
+}
+
 // FilterVersion implements registry.Host.
 func (h registryHost) FilterVersion(id topic.ID) uint32 { return h.s.mirrors.of(id).GetVersion() }
 
@@ -25,7 +31,7 @@ func (pl *placement) noteZeros(m *mirrorpb.Mirror, index int32) {
 	}
 	had := s.mirrors.position(idOfMirror(m), index).ZerosEnd
 	switch derives := pl.session.level >= filterLevel; {
-	case derives && (had == nil || *had > pl.log.end): // a mirror that copies again has a lower end
+	case derives && had == nil:
 		s.mirrors.move(idOfMirror(m), index, func(at *mirrorpb.Position) { at.ZerosEnd = new(pl.log.end) })
 	case !derives && had != nil:
 		s.mirrors.move(idOfMirror(m), index, func(at *mirrorpb.Position) { at.ZerosEnd = nil })

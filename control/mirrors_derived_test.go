@@ -89,6 +89,32 @@ func TestAnEmptiedMirrorAnnouncesItsNewSchema(t *testing.T) {
 	b.equal(b.reads("copy", schema.FirstID+11, nil), "40403")
 }
 
+func TestAMirrorThatIsEmptiedWithTheSameFilterAnnouncesNothing(t *testing.T) {
+	b := newMirrorBed(t)
+	b.withVersions()
+	b.ok(b.filtered("copy", "orders", "acme", keeping("registry", "id", "total")))
+	b.ok(b.deriving("copy", "a", 11, schema.FirstID+1, 0))
+	b.ok(b.refilter("copy", keeping("registry", "id", "total"), true))
+	b.ok(b.deriving("copy", "b", 12, schema.FirstID+2, 0))
+	b.equal(b.schemas.Of(b.topic("copy").ID).GetBreaks(), "[]")
+}
+
+func TestI10HeadersOfProducersLeaveRoomForOtherSchemas(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.filtered("copy", "carts", "acme", keeping("registry", "id")))
+	ofHeader := func(source int32) *controlpb.SchemasCommand {
+		c := b.deriving("copy", "a", 11, source, 0)
+		c.GetDerive().GetFrom().OfHeader = true
+		return c
+	}
+	for source := range int32(128) {
+		b.ok(ofHeader(source + 1))
+	}
+	b.equal(schema.Code(b.do(ofHeader(129)).Number), schema.Conflict)
+	b.ok(ofHeader(1)) // as from an agent that has restarted
+	b.ok(b.deriving("copy", "b", 12, 129, 0))
+}
+
 func TestI6OnlyTheAgentsThatCopyAMirrorDeriveItsSchemas(t *testing.T) {
 	const v1 = schema.FirstID + 1
 	b := newMirrorBed(t)
@@ -152,6 +178,21 @@ func TestAMirrorKnowsWhetherItMayHaveZeros(t *testing.T) {
 		b.trimTo("orders", int64(start))
 		b.equal(b.MayHaveZeros(b.topic("copy").ID), want)
 	}
+}
+
+func TestAMirrorThatCopiesAgainHasNoZerosEvenIfNothingPasses(t *testing.T) {
+	b := newMirrorBedWith(t, base.DerivedSchemaRules-1)
+	b.withVersions()
+	b.ok(b.filtered("copy", "orders", "acme", keeping("registry", "id")))
+	b.equal(b.copyNaming("copy", naming(1)), 0)
+	b.ok(&controlpb.ElectCommand{Term: 2, Rules: Rules})
+	b.equal(b.MayHaveZeros(b.topic("copy").ID), true)
+	again := b.refilter("copy", keeping("registry", "id"), false)
+	again.GetChange().GetAlter().History = true
+	b.ok(again)
+	b.ok(b.deriving("copy", "a", 11, schema.FirstID+1, 0))
+	b.giveUpCopying(b.topics.byID[b.topic("copy").ID]) // a gap up to the former end, and no row
+	b.equal(b.MayHaveZeros(b.topic("copy").ID), false)
 }
 
 func TestI18AnIDOfAnotherClusterGetsNoSchemaOfThisOne(t *testing.T) {

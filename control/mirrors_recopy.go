@@ -232,6 +232,7 @@ func (s *State) rewind(m *mirrorpb.Mirror, t *topicEntry, hides bool, r *Result)
 		s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) {
 			at.Next, at.Epoch, at.Checksum, at.CompleteAt, at.Whole = next, mirroring.NoEpoch, 0, 0, false
 			at.Misfits, at.OlderEnd, at.WiderFrom, at.FormerEpochs = nil, 0, 0, epochs
+			at.ZerosEnd = new(p.logStart)
 		})
 		if next >= p.formerEnd {
 			s.reopen(p)

@@ -100,6 +100,7 @@ package control
 //	   A stopped mirror of Kafka applies the retention that it has copied. A committed offset in a failover's gap is stored as its end.
 //	   A mirror notes its first record. Equal numbers get equal hashes, except in shares that have hashed under earlier rules.
 //	   A filtered mirror gets the schemas that its agents derive, and notes where the records of older agents end.
-//	   A topic with an outside registry takes a built-in schema for an id in its records only if that registry lacks the id.
+//	   A topic with an outside registry takes a built-in schema for an id in its records only if that registry lacks the id,
+//	   or is removed or promoted before it answers. The writer pays for that schema.
 //	   Retention waits for a table, also in a mirror whose source has removed the records. A table notes when it has missed some.
 const Rules = 18

@@ -49,8 +49,8 @@ type Deps struct {
 	// Schema returns a schema of a source's record values, for a filter. It returns nil only if a lookup after the time since has found no
 	// such schema. Even after ctx has ended, it returns a cached schema, and goes on loading a missing schema for a later call.
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
-	// RegisterSchema gives a mirror a schema that its filter has derived from one that Schema has returned for a tag, and returns its id.
-	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (int32, error)
+	// RegisterSchema gives a mirror a schema that its filter has derived from one that Schema has returned for d.Tag, and returns its id.
+	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, d filter.Derivation, from, derived *formats.Schema) (int32, error)
 	// SchemaHistory yields the fields of a source's schemas for values, oldest first. tag names one of them.
 	SchemaHistory func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) iter.Seq2[[]*schemapb.Field, error]
 	// Describe returns the id of a topic in this cluster, and the log starts and stable offsets of its partitions.

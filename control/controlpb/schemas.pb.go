@@ -1314,6 +1314,7 @@ type TopicSchemas struct {
 	AwaitsSchema  bool                   `protobuf:"varint,19,opt,name=awaits_schema,json=awaitsSchema,proto3" json:"awaits_schema,omitempty"`   // only in answers: a mirror has no schema for values yet, but its source has
 	Derived       []*Derivation          `protobuf:"bytes,20,rep,name=derived,proto3" json:"derived,omitempty"`                                  // only in the state, oldest first
 	Former        []int32                `protobuf:"varint,21,rep,packed,name=former,proto3" json:"former,omitempty"`                            // only in the state: the ids for values that a mirror had when it was emptied, until it derives a schema
+	DerivedWith   []byte                 `protobuf:"bytes,22,opt,name=derived_with,json=derivedWith,proto3" json:"derived_with,omitempty"`       // only in the state: a hash of the fields that filters kept and hashed when the mirror last derived a schema
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1495,13 +1496,21 @@ func (x *TopicSchemas) GetFormer() []int32 {
 	return nil
 }
 
+func (x *TopicSchemas) GetDerivedWith() []byte {
+	if x != nil {
+		return x.DerivedWith
+	}
+	return nil
+}
+
 // Derivation says where a mirror's schema for values comes from.
 type Derivation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`           // only in the state
-	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`   // the built-in id of the source's schema, or its id in the registry of a source at Kafka
-	Version       int32                  `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // for a source at Kafka: that of its schema in T-value; 0: none
-	Filter        uint32                 `protobuf:"varint,4,opt,name=filter,proto3" json:"filter,omitempty"`   // the version of the mirror's filter
+	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`                             // only in the state
+	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`                     // the built-in id of the source's schema, or its id in the registry of a source at Kafka
+	Version       int32                  `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`                   // for a source at Kafka: that of its schema in T-value; 0: none
+	Filter        uint32                 `protobuf:"varint,4,opt,name=filter,proto3" json:"filter,omitempty"`                     // the version of the mirror's filter
+	OfHeader      bool                   `protobuf:"varint,5,opt,name=of_header,json=ofHeader,proto3" json:"of_header,omitempty"` // it is for records with the header isthmus.fields
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1562,6 +1571,13 @@ func (x *Derivation) GetFilter() uint32 {
 		return x.Filter
 	}
 	return 0
+}
+
+func (x *Derivation) GetOfHeader() bool {
+	if x != nil {
+		return x.OfHeader
+	}
+	return false
 }
 
 // FieldWords are the words in the names and docs of a schema's fields, which the catalogue searches.
@@ -1812,6 +1828,7 @@ type WantedSchema struct {
 	Guid          []byte                 `protobuf:"bytes,4,opt,name=guid,proto3" json:"guid,omitempty"`                          // instead of id
 	Likely        bool                   `protobuf:"varint,5,opt,name=likely,proto3" json:"likely,omitempty"`                     // there is a sign that the records mean a schema, and don't just begin with such bytes
 	SeenHere      bool                   `protobuf:"varint,6,opt,name=seen_here,json=seenHere,proto3" json:"seen_here,omitempty"` // the writer sees a built-in schema with this id, which counts unless the registry has the id. From rules 18 on
+	Payer         string                 `protobuf:"bytes,7,opt,name=payer,proto3" json:"payer,omitempty"`                        // only in the state, with seen_here: who pays for that schema, which stays stored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1886,6 +1903,13 @@ func (x *WantedSchema) GetSeenHere() bool {
 		return x.SeenHere
 	}
 	return false
+}
+
+func (x *WantedSchema) GetPayer() string {
+	if x != nil {
+		return x.Payer
+	}
+	return ""
 }
 
 type ListTopicSchemasRequest struct {
@@ -2197,7 +2221,7 @@ type CopySchemaRequest struct {
 	Missing       bool             `protobuf:"varint,8,opt,name=missing,proto3" json:"missing,omitempty"`   // instead of a bundle: see WantedSchema
 	Imported      bool             `protobuf:"varint,9,opt,name=imported,proto3" json:"imported,omitempty"` // instead of an id: the import is complete
 	Guid          []byte           `protobuf:"bytes,10,opt,name=guid,proto3" json:"guid,omitempty"`         // the schema's GUID at the registry, if it has one. With missing: instead of outside_id
-	Taken         bool             `protobuf:"varint,11,opt,name=taken,proto3" json:"taken,omitempty"`      // with missing: the registry has the id, but its schema can't be copied
+	Taken         bool             `protobuf:"varint,11,opt,name=taken,proto3" json:"taken,omitempty"`      // with missing: the registry has the id, but its schema can't be copied. In the log from rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3098,7 +3122,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"_normalize\"n\n" +
 	"\x15ChangeSubjectResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\x87\x06\n" +
+	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xaa\x06\n" +
 	"\fTopicSchemas\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3122,13 +3146,15 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x05words\x18\x12 \x01(\v2\x1e.isthmus.control.v1.FieldWordsR\x05words\x12#\n" +
 	"\rawaits_schema\x18\x13 \x01(\bR\fawaitsSchema\x128\n" +
 	"\aderived\x18\x14 \x03(\v2\x1e.isthmus.control.v1.DerivationR\aderived\x12\x16\n" +
-	"\x06former\x18\x15 \x03(\x05R\x06former\"f\n" +
+	"\x06former\x18\x15 \x03(\x05R\x06former\x12!\n" +
+	"\fderived_with\x18\x16 \x01(\fR\vderivedWith\"\x83\x01\n" +
 	"\n" +
 	"Derivation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x05R\aversion\x12\x16\n" +
-	"\x06filter\x18\x04 \x01(\rR\x06filter\"0\n" +
+	"\x06filter\x18\x04 \x01(\rR\x06filter\x12\x1b\n" +
+	"\tof_header\x18\x05 \x01(\bR\bofHeader\"0\n" +
 	"\n" +
 	"FieldWords\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
@@ -3149,14 +3175,15 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12\x18\n" +
 	"\achanges\x18\x05 \x03(\tR\achanges\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bnotified\x18\a \x01(\bR\bnotified\"\x93\x01\n" +
+	"\bnotified\x18\a \x01(\bR\bnotified\"\xa9\x01\n" +
 	"\fWantedSchema\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\bR\x03key\x12\x18\n" +
 	"\amissing\x18\x03 \x01(\bR\amissing\x12\x12\n" +
 	"\x04guid\x18\x04 \x01(\fR\x04guid\x12\x16\n" +
 	"\x06likely\x18\x05 \x01(\bR\x06likely\x12\x1b\n" +
-	"\tseen_here\x18\x06 \x01(\bR\bseenHere\"\xb9\x01\n" +
+	"\tseen_here\x18\x06 \x01(\bR\bseenHere\x12\x14\n" +
+	"\x05payer\x18\a \x01(\tR\x05payer\"\xb9\x01\n" +
 	"\x17ListTopicSchemasRequest\x125\n" +
 	"\x05asker\x18\x01 \x01(\v2\x1f.isthmus.control.v1.SchemaAskerR\x05asker\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +

@@ -35,8 +35,12 @@ func (s *schemasService) CopySchema(ctx context.Context, r *controlpb.CopySchema
 	answer = &controlpb.CopySchemaResponse{}
 	s.node.Peek(func(st *control.State) { forgetTaken(r, st.Rules()) })
 	answer.Refusal, err = s.serveCopier(ctx, r.GetSession(), func(c schemaCall) error {
+		var rules uint32
+		if err := c.readFor(ctx, func(st *control.State, _ func(int)) { rules = st.Rules() }); err != nil {
+			return err
+		}
 		return c.parsing(ctx, func(step schemacheck.Step) error {
-			command, err := schemacheck.CopyCommand(r, step)
+			command, err := schemacheck.CopyCommand(r, rules, step)
 			if err != nil {
 				return err
 			}

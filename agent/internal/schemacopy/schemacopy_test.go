@@ -454,6 +454,17 @@ func TestAListWithoutEndIsRefused(t *testing.T) {
 	}
 }
 
+func TestASeenIDThatAnOlderAgentHasMarkedIsReportedAgain(t *testing.T) {
+	const id = schema.FirstID + 5
+	withRig(t, func(r *rig) {
+		r.Set(orders(1))
+		r.mu.Lock()
+		r.topic.Wanted = []*controlpb.WantedSchema{{Id: id, SeenHere: true, Missing: true}}
+		r.mu.Unlock()
+		r.after(soon, fmt.Sprint(id, " missing"), "")
+	})
+}
+
 func TestABuiltInSchemaCountsOnlyIfTheRegistryLacksItsID(t *testing.T) {
 	const id = schema.FirstID + 5
 	for _, taken := range []bool{false, true} {

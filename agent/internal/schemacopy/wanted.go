@@ -99,7 +99,9 @@ func (c *Copier) copyWanted(ctx context.Context, due []want) error {
 				return err
 			}
 		}
-		if c.tried[w] = a; !a.marked && c.marks.Allow() {
+		// An older agent may have marked the id, and its report has given the topic no built-in schema.
+		ours := c.tried[w].seenHere && !a.taken
+		if c.tried[w] = a; (!a.marked || ours) && c.marks.Allow() {
 			q := c.about(w)
 			q.Missing, q.Version, q.Taken = true, a.version, a.taken
 			if err := c.control.CopySchema(ctx, q); err != nil {

@@ -49,7 +49,7 @@ func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execut
 	case *controlpb.SchemasCommand_Alter:
 		return x.alterTopic(op.Alter)
 	case *controlpb.SchemasCommand_Progress:
-		return x.noteProgress(op.Progress)
+		return x.noteProgress(op.Progress, c.GetSession())
 	case *controlpb.SchemasCommand_Compared:
 		return func() { x.noteCompared(op.Compared, c.GetWords()) }, nil
 	case *controlpb.SchemasCommand_Notified:

@@ -1,7 +1,10 @@
 package registry
 
 import (
+	"bytes"
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/base"
@@ -15,6 +18,10 @@ import (
 
 // refiltered is the break for readers that go on after a mirror was emptied. Its earlier schemas are gone, so nothing can be compared.
 const refiltered = "the mirror's filter has changed, and so have the fields of its records"
+
+// maxOfHeaders limits the schemas that one version of a filter derives for records with the header isthmus.fields. Any producer can write
+// that header, and must not use up the mirror's schemas with it.
+const maxOfHeaders = 128
 
 // derive gives a mirror a schema that its agent has derived from a schema of its source.
 func (c change) derive(add *controlpb.AddDerivedSchema, session uint64) (func(), error) {
@@ -36,6 +43,10 @@ func (c change) derive(add *controlpb.AddDerivedSchema, session uint64) (func(),
 	if slices.ContainsFunc(x.GetDerived(), func(d *controlpb.Derivation) bool { return same(d) && d.GetFilter() == from.GetFilter() }) {
 		return nil, nil
 	}
+	ofHeader := func(d *controlpb.Derivation) bool { return d.GetOfHeader() && d.GetFilter() == from.GetFilter() }
+	if from.GetOfHeader() && len(base.Those(x.GetDerived(), ofHeader)) >= maxOfHeaders {
+		return nil, schema.Errorf(schema.Conflict, "mirror %s has %d schemas for records with the header isthmus.fields, which is the limit", c.topic.Name, maxOfHeaders)
+	}
 	if x.Derived = slices.DeleteFunc(x.Derived, same); len(x.GetDerived()) >= schema.MaxOfTopic {
 		return nil, schema.Errorf(schema.NotPermitted, "mirror %s has %d derived schemas, which is the limit: copy it again with isthmus mirror alter --history", c.topic.Name, schema.MaxOfTopic)
 	}
@@ -50,22 +61,33 @@ func (c change) derive(add *controlpb.AddDerivedSchema, session uint64) (func(),
 		}
 	}
 	return func() {
-		d := &controlpb.Derivation{Id: r.store(draft).ID(), Source: from.GetSource(), Version: from.GetVersion(), Filter: from.GetFilter()}
+		d := &controlpb.Derivation{Id: r.store(draft).ID(), Source: from.GetSource(), Version: from.GetVersion(), Filter: from.GetFilter(), OfHeader: from.GetOfHeader()}
 		if lacks {
 			r.addDerived(x, d, c.payer)
 		}
 		edit(x.Schemas, func(e *controlpb.TopicSchema) bool { return keyOf(id, e) == entryKey{id, d.GetId(), false} }, func(e *controlpb.TopicSchema) { e.Used = true })
 		c.record("derive schema %d for mirror %s", d.GetId(), c.topic.Name)
-		if former := x.GetFormer(); len(former) > 0 && !slices.Contains(former, d.GetId()) {
+		selected := r.selectedFields(c.topic)
+		if former := x.GetFormer(); len(former) > 0 && !slices.Contains(former, d.GetId()) && !bytes.Equal(selected, x.GetDerivedWith()) {
 			c.announce(x, &controlpb.SchemaBreak{Previous: former[len(former)-1], Changes: []string{refiltered}}, d.GetId(), false)
 		}
-		x.Derived, x.Former = append(x.Derived, d), nil
+		x.Derived, x.Former, x.DerivedWith = append(x.Derived, d), nil, selected
 		if version != nil {
 			version.Id, version.Payer = d.GetId(), c.payer
 			c.replaceVersion(p, version)
 		}
 		r.setTopic(x)
 	}, nil
+}
+
+// selectedFields returns a hash of what the filters of a mirror and of its sources keep and hash.
+func (r *Registry) selectedFields(mirror *topic.Topic) []byte {
+	var text []byte
+	for _, f := range r.Selecting(mirror) {
+		text = fmt.Appendf(text, "%x;%x;", slices.Sorted(slices.Values(f.GetKeep())), slices.Sorted(slices.Values(f.GetHash())))
+	}
+	sum := sha256.Sum256(text)
+	return sum[:]
 }
 
 func (c change) mayDerive(from *controlpb.Derivation, session uint64) error {

@@ -23,6 +23,8 @@ type Host interface {
 	FilterVersion(id topic.ID) uint32
 	// Copies reports whether a session's agent may copy records to a topic that exists, as a member of the group of that mirror.
 	Copies(session uint64, id topic.ID) bool
+	// IsOlder reports whether a session's agent is too old to tell an id that its registry lacks from one that it can't copy.
+	IsOlder(session uint64) bool
 	// OutsideName returns the name by which an outside registry knows a topic. A mirror of a Kafka cluster has its source's name there.
 	OutsideName(t *topic.Topic) string
 	Time() int64

@@ -118,6 +118,15 @@ func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follow
 	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return gets(w.GetKey(), TagOf(w), nil) })
 	var lacking []*controlpb.TopicSchema
 	cost, counted := int64(0), map[*Text]bool{}
+	edit(wanted, (*controlpb.WantedSchema).GetSeenHere, func(w *controlpb.WantedSchema) {
+		w.Payer = payer // the source's writer pays for no mirror
+		paid := func(had *controlpb.WantedSchema) bool {
+			return had.GetPayer() == payer && wants(TagOf(w), w.GetKey())(had)
+		}
+		if text := r.texts[w.GetId()]; !slices.ContainsFunc(old.GetWanted(), paid) {
+			cost += linkCost(text) + r.unpaid(text, payer, counted)
+		}
+	})
 	for _, e := range from.GetSchemas() {
 		has := r.entries[keyOf(t.ID, e)]
 		if (has == nil || len(has.GetOutsideGuid()) < len(e.GetOutsideGuid())) && concerns(e.GetKey(), e.GetId(), e.GetOutsideId()) {

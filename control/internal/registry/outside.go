@@ -240,18 +240,19 @@ func (c change) newGUID(q *controlpb.CopySchemaRequest, draft *Text, had *contro
 }
 
 // noteProgress records that an outside registry lacks an id that a topic wants, or that the import of the topic's schemas is complete.
-func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
+func (c change) noteProgress(q *controlpb.CopySchemaRequest, session uint64) (func(), error) {
 	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
 		return nil, err
 	}
 	x := c.r.editTopic(c.topic.ID)
-	news := func(w *controlpb.WantedSchema) bool { // an id counts before a GUID, which older nodes don't read (I4)
-		return q.GetMissing() && !w.GetMissing() && wants(cmp.Or(schema.Tag{ID: q.GetOutsideId()}, schema.NewTag(0, q.GetGuid())), q.GetKey())(w)
-	}
+	// An id counts before a GUID, which older nodes don't read (I4).
+	named := wants(cmp.Or(schema.Tag{ID: q.GetOutsideId()}, schema.NewTag(0, q.GetGuid())), q.GetKey())
+	news := func(w *controlpb.WantedSchema) bool { return q.GetMissing() && !w.GetMissing() && named(w) }
 	inSubject := q.GetVersion() > 0 && c.r.host.Rules() >= base.RegistryRules // the topic's own subject has the schema, but may not leave
 	changed := edit(x.Wanted, news, func(w *controlpb.WantedSchema) { w.Missing, w.Likely = true, w.GetLikely() || inSubject })
-	if at := slices.IndexFunc(c.r.Of(c.topic.ID).GetWanted(), news); at >= 0 && !q.GetTaken() {
-		c.takeSeen(x, at)
+	// If the registry lacks an id, the id can only mean the built-in schema. An older agent also reports ids that it has failed to copy (I18).
+	if q.GetMissing() && !q.GetTaken() && !c.r.host.IsOlder(session) {
+		changed = takeSeen(x, named) || changed
 	}
 	if q.GetImported() && x.GetImporting() {
 		x.Importing, changed = false, true
@@ -260,15 +261,4 @@ func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 		return nil, nil
 	}
 	return func() { c.r.setTopic(x) }, nil
-}
-
-// takeSeen gives a topic the built-in schema with a wanted id, if the writer has seen that schema. The outside registry lacks the id, so it
-// can mean no other. Without room, the id stays missing.
-func (c change) takeSeen(x *controlpb.TopicSchemas, at int) {
-	w := x.GetWanted()[at]
-	text := c.r.texts[w.GetId()]
-	if w.GetSeenHere() && text != nil && c.fits(c.r.placeIn(c.topic, w.GetKey()), text, nil, true) == nil {
-		addEntry(x, &controlpb.TopicSchema{Id: text.ID(), Key: w.GetKey(), Used: true, Payer: c.payer})
-		x.Wanted = slices.Delete(x.Wanted, at, at+1)
-	}
 }

@@ -67,12 +67,13 @@ func (v View) describeTopic(t *topic.Topic, schemas bool) *controlpb.TopicSchema
 	}
 	x := v.r.editTopic(t.ID)
 	x.Topic, x.Share, x.Latest, x.Words = t.Name, t.Share, v.r.latest(x), nil
-	x.Derived, x.Former = nil, nil
+	x.Derived, x.Former, x.DerivedWith = nil, nil, nil
 	x.AwaitsSchema = v.r.awaitsSchema(t.ID)
 	if !schemas {
 		x.Schemas = nil
 	}
 	edit(x.Schemas, func(*controlpb.TopicSchema) bool { return true }, func(e *controlpb.TopicSchema) { e.Payer = "" })
+	edit(x.Wanted, (*controlpb.WantedSchema).GetSeenHere, func(w *controlpb.WantedSchema) { w.Payer = "" })
 	if !v.who.SeesUse(x.GetRegistryGroup(), t) {
 		x.RegistryGroup = ""
 	}

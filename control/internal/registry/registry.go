@@ -199,6 +199,7 @@ func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
 		TopicId: id[:], Schemas: slices.Clone(x.GetSchemas()), Breaks: slices.Clone(x.GetBreaks()), Wanted: slices.Clone(x.GetWanted()),
 		Contract: x.GetContract(), ListFields: x.GetListFields(), Registry: x.GetRegistry(), RegistryGroup: x.GetRegistryGroup(),
 		Promoted: x.GetPromoted(), Importing: x.GetImporting(), Words: x.GetWords(), Derived: slices.Clone(x.GetDerived()), Former: x.GetFormer(),
+		DerivedWith: x.GetDerivedWith(),
 	}
 }
 
@@ -217,6 +218,7 @@ func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 			r.entries[keyOf(id, e)] = e
 		}
 	})
+	replace(old.GetWanted(), x.GetWanted(), r.linkSeen) // after the entries, which may take over a schema that only this holds
 	list := func(m *cow.Map[string, topic.ID], key string, in bool) {
 		if m.Delete(key); in {
 			m.Set(key, id)
@@ -293,6 +295,9 @@ func (r *Registry) ForgetGroup(group string) {
 		id := topic.ID(x.GetTopicId())
 		heir, x := sharePayer+r.host.ShareOf(id), r.editTopic(id)
 		named := edit(x.Schemas, func(e *controlpb.TopicSchema) bool { return e.GetPayer() == group }, func(e *controlpb.TopicSchema) { e.Payer = heir })
+		if edit(x.Wanted, func(w *controlpb.WantedSchema) bool { return w.GetPayer() == group }, func(w *controlpb.WantedSchema) { w.Payer = heir }) {
+			named = true
+		}
 		if x.GetRegistryGroup() == group {
 			x.RegistryGroup, named = "", true
 		}

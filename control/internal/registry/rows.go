@@ -146,6 +146,7 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bo
 	unused, outside, lacking := v.news(n, l, t.ID)
 	old, rules := r.Of(t.ID), r.host.Rules()
 	mirror, _ := r.host.Mirrored(t.ID)
+	seen := r.newlySeen(n, t.ID, outside, key)
 	outside = slices.DeleteFunc(outside, func(tag schema.Tag) bool {
 		at := slices.IndexFunc(old.GetWanted(), wants(tag, key))
 		if rules < base.RegistryRules {
@@ -153,14 +154,19 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bo
 		}
 		return (old.GetRegistry() == "" && !mirror) || (at >= 0 && (key || old.GetWanted()[at].GetLikely()))
 	})
-	if len(unused)+len(outside)+len(lacking) == 0 {
+	if len(unused)+len(outside)+len(lacking)+len(seen) == 0 {
 		return true
 	}
-	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || (len(lacking) > 0 && n.unaffordable == maxUnaffordable) {
+	paid := slices.Concat(lacking, seen)
+	entries := len(paid)
+	if entries > 0 {
+		entries += len(base.Those(old.GetWanted(), unanswered))
+	}
+	if len(old.GetSchemas())+entries > schema.MaxOfTopic || (entries > 0 && n.unaffordable == maxUnaffordable) {
 		return false
 	}
 	cost, counted := int64(0), map[*Text]bool{}
-	for _, text := range lacking {
+	for _, text := range paid {
 		cost += linkCost(text) + r.unpaid(text, payer, counted)
 	}
 	if r.room(payer, cost) != nil {
@@ -169,7 +175,7 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bo
 	}
 	x := r.editTopic(t.ID)
 	if len(lacking) > 0 {
-		v.adopt(x, r.placeIn(t, key), len(lacking), cost)
+		v.adopt(x, r.placeIn(t, key), entries, cost)
 	}
 	for _, text := range lacking {
 		addEntry(x, &controlpb.TopicSchema{Id: text.ID(), Key: key, Payer: payer})
@@ -178,11 +184,8 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bo
 	edit(x.Schemas, func(e *controlpb.TopicSchema) bool {
 		return e.GetKey() == key && slices.Contains(unused, keyOf(t.ID, e).id)
 	}, func(e *controlpb.TopicSchema) { e.Used = true })
-	if r.want(x, outside, key); r.mayCollide(t.ID) && !mirror {
-		edit(x.Wanted, func(w *controlpb.WantedSchema) bool {
-			return w.GetKey() == key && slices.Contains(outside, TagOf(w)) && n.seen[r.texts[w.GetId()]]
-		}, func(w *controlpb.WantedSchema) { w.SeenHere = true })
-	}
+	wantSeen(x, seen, key, payer)
+	r.want(x, outside, key)
 	r.setTopic(x)
 	return true
 }
@@ -249,6 +252,7 @@ func wants(tag schema.Tag, key bool) func(*controlpb.WantedSchema) bool {
 
 // want adds to the tags that a topic wants. Keys and values have separate limits, because numeric keys can look like schema ids. So have
 // low ids, high ids and GUIDs. Over a limit, want first drops the tags that the outside registry doesn't have, and then the oldest tags.
+// An id that waits with its built-in schema is paid for, and counts against the topic's limit of schemas instead.
 func (r *Registry) want(x *controlpb.TopicSchemas, tags []schema.Tag, key bool) {
 	mirror, _ := r.host.Mirrored(topic.ID(x.GetTopicId()))
 	for _, tag := range tags {
@@ -265,11 +269,13 @@ func (r *Registry) want(x *controlpb.TopicSchemas, tags []schema.Tag, key bool) 
 	}
 	count := map[[3]bool]int{}
 	for _, w := range x.GetWanted() {
-		count[kind(w)]++
+		if !unanswered(w) {
+			count[kind(w)]++
+		}
 	}
 	for _, missing := range []bool{true, false} {
 		x.Wanted = slices.DeleteFunc(x.Wanted, func(w *controlpb.WantedSchema) bool {
-			goes := count[kind(w)] > schema.MaxWanted && w.GetMissing() == missing
+			goes := count[kind(w)] > schema.MaxWanted && w.GetMissing() == missing && !unanswered(w)
 			if goes {
 				count[kind(w)]--
 			}

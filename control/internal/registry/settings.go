@@ -39,6 +39,9 @@ func (c change) alterTopic(q *controlpb.AlterTopicSchemasRequest) (func(), error
 			*f.have, changes = *f.want, append(changes, fmt.Sprintf("%s %t", f.name, *f.want))
 		}
 	}
+	if q.GetPromoted() && !c.r.Of(c.topic.ID).GetPromoted() {
+		takeSeen(x, unanswered) // the registry may never answer, and further rows would bring these schemas anyway
+	}
 	if q.GetForgetMissing() && c.r.host.Rules() < base.RegistryRules {
 		return nil, schema.Errorf(schema.Unsupported, "forgetting missing schemas %s", base.NeedsUpgrade)
 	} else if q.GetForgetMissing() && slices.ContainsFunc(x.GetWanted(), (*controlpb.WantedSchema).GetMissing) {
@@ -69,6 +72,7 @@ func (c change) setRegistry(x *controlpb.TopicSchemas, q *controlpb.AlterTopicSc
 			c.topic.Name, x.GetRegistry())
 	}
 	if name == "" {
+		takeSeen(x, unanswered) // no registry is left to ask
 		x.Registry, x.RegistryGroup, x.Wanted, x.Promoted, x.Importing = "", "", nil, false, false
 		return nil
 	}

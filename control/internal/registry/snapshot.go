@@ -44,7 +44,8 @@ func (r *Registry) Read(d *base.Decoder) {
 		r.setSubject(holderOf(key, s), s)
 	}
 	for key, x := range base.Each(&topics, "") {
-		if len(key) != len(topic.ID{}) || key != string(x.GetTopicId()) || lacksText(r, x.GetSchemas()) {
+		seen := base.Those(x.GetWanted(), (*controlpb.WantedSchema).GetSeenHere)
+		if len(key) != len(topic.ID{}) || key != string(x.GetTopicId()) || lacksText(r, x.GetSchemas()) || lacksText(r, seen) {
 			d.Fail("topic %.32x has another id, or a schema that is missing", key)
 			return
 		}

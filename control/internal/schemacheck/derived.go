@@ -14,7 +14,9 @@ func DeriveCommand(q *controlpb.DeriveSchemaRequest, step Step) (_ *controlpb.Sc
 	if err != nil {
 		return nil, schema.GUID{}, err
 	}
-	from := &controlpb.Derivation{Source: q.GetFrom().GetSource(), Version: q.GetFrom().GetVersion(), Filter: q.GetFrom().GetFilter()}
+	from := &controlpb.Derivation{
+		Source: q.GetFrom().GetSource(), Version: q.GetFrom().GetVersion(), Filter: q.GetFrom().GetFilter(), OfHeader: q.GetFrom().GetOfHeader(),
+	}
 	add := &controlpb.AddDerivedSchema{Schemas: c.Schemas, From: from}
 	return &controlpb.SchemasCommand{TopicId: q.GetTopicId(), Op: &controlpb.SchemasCommand_Derive{Derive: add}}, c.GUID(), nil
 }

@@ -173,11 +173,12 @@ func (c *Candidate) conflictsWith(v registry.Version, level schema.Level) (all [
 	return all
 }
 
-// CopyCommand returns the command for a request of an agent that copies from an outside registry.
-func CopyCommand(q *controlpb.CopySchemaRequest, step Step) (*controlpb.SchemasCommand, error) {
+// CopyCommand returns the command for a request of an agent that copies from an outside registry. It has only the fields that all
+// nodes know under these rules of the log (I4).
+func CopyCommand(q *controlpb.CopySchemaRequest, rules uint32, step Step) (*controlpb.SchemasCommand, error) {
 	logged := &controlpb.CopySchemaRequest{
 		Registry: q.GetRegistry(), OutsideId: q.GetOutsideId(), Key: q.GetKey(), Version: q.GetVersion(), Missing: q.GetMissing(), Imported: q.GetImported(),
-		Guid: schema.NewTag(0, q.GetGuid()).GUIDBytes(), Taken: q.GetTaken(),
+		Guid: schema.NewTag(0, q.GetGuid()).GUIDBytes(), Taken: q.GetTaken() && rules >= base.DerivedSchemaRules,
 	}
 	command := &controlpb.SchemasCommand{TopicId: q.GetTopicId(), Op: &controlpb.SchemasCommand_Progress{Progress: logged}}
 	if q.GetMissing() || q.GetImported() {

@@ -4,11 +4,21 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
+
+func TestI4ATakenIDEntersTheLogOnlyUnderItsRules(t *testing.T) {
+	for rules, want := range map[uint32]bool{base.DerivedSchemaRules - 1: false, base.DerivedSchemaRules: true} {
+		command, err := CopyCommand(&controlpb.CopySchemaRequest{Missing: true, Taken: true}, rules, nil)
+		if err != nil || !command.GetProgress().GetMissing() || command.GetProgress().GetTaken() != want {
+			t.Errorf("rules %d: %v, %v", rules, command, err)
+		}
+	}
+}
 
 func TestAWriterGetsAnIDThatCountsAsItDoes(t *testing.T) {
 	const (

@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 )
 
-// Register gives a mirror a schema, and returns its id. tag is how the source's records name the schema from.
-type Register func(ctx context.Context, tag schema.Tag, from, derived *formats.Schema) (int32, error)
+// Register gives a mirror a schema, and returns its id. d.Tag is how the source's records name the schema from.
+type Register func(ctx context.Context, d filter.Derivation, from, derived *formats.Schema) (int32, error)
 
 const (
 	registerTimeout = 30 * time.Second
@@ -32,7 +32,7 @@ type Cache struct {
 	foreign  bool
 
 	mu      sync.Mutex
-	known   map[key]filter.Derived
+	known   map[key]answer
 	bytes   int
 	running chan struct{} // it is closed when the derivation ends. nil: there is none
 	failed  key           // of the last derivation, if it has failed
@@ -45,9 +45,15 @@ type key struct {
 	digest [sha256.Size]byte
 }
 
+// answer is a derived schema, or a refusal that lasts.
+type answer struct {
+	filter.Derived
+	refusal error
+}
+
 // NewCache returns an empty Cache. foreign means that the source is in another cluster.
 func NewCache(register Register, foreign bool) *Cache {
-	return &Cache{register: register, foreign: foreign, known: map[key]filter.Derived{}}
+	return &Cache{register: register, foreign: foreign, known: map[key]answer{}}
 }
 
 var errLate = errors.New("it is not registered for the mirror yet")
@@ -66,7 +72,7 @@ func (c *Cache) Get(ctx context.Context, f *filter.Filter, s filter.Schema, d fi
 		}
 		if known || (tried && last != nil) {
 			c.mu.Unlock()
-			return found, last
+			return found.Derived, cmp.Or(found.refusal, last)
 		}
 		if c.running == nil {
 			c.running, tried = make(chan struct{}), true
@@ -77,7 +83,7 @@ func (c *Cache) Get(ctx context.Context, f *filter.Filter, s filter.Schema, d fi
 		select {
 		case <-running:
 		case <-ctx.Done(): // a refusal may take longer than callers wait
-			return found, cmp.Or(last, errLate)
+			return filter.Derived{}, cmp.Or(last, errLate)
 		}
 	}
 }
@@ -87,13 +93,13 @@ func (c *Cache) run(ctx context.Context, k key, f *filter.Filter, from *formats.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	close(c.running)
-	if c.running, c.failed, c.err = nil, k, err; err != nil {
+	if c.running, c.failed, c.err = nil, k, err; err != nil && !errors.Is(err, filter.ErrHeaderSchemas) {
 		return
 	}
 	if c.bytes >= maxBytes {
-		c.known, c.bytes = map[key]filter.Derived{}, 0
+		c.known, c.bytes = map[key]answer{}, 0
 	}
-	c.known[k], c.bytes = d, c.bytes+entryBytes+d.Layout.Bytes()
+	c.known[k], c.bytes = answer{d, err}, c.bytes+entryBytes+d.Layout.Bytes()
 }
 
 func (c *Cache) derive(ctx context.Context, d filter.Derivation, f *filter.Filter, from *formats.Schema) (filter.Derived, error) {
@@ -105,7 +111,7 @@ func (c *Cache) derive(ctx context.Context, d filter.Derivation, f *filter.Filte
 	}
 	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	id, err := c.register(ctx, d.Tag, from, got.Schema)
+	id, err := c.register(ctx, d, from, got.Schema)
 	return filter.Derived{ID: id, Layout: got.Layout}, err
 }
 

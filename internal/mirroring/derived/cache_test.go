@@ -33,7 +33,7 @@ func TestI19NoIDIsUsedBeforeItIsRegistered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var calls atomic.Int32
 		refusal := errors.New("refused")
-		c := NewCache(func(context.Context, schema.Tag, *formats.Schema, *formats.Schema) (int32, error) {
+		c := NewCache(func(context.Context, filter.Derivation, *formats.Schema, *formats.Schema) (int32, error) {
 			if time.Sleep(time.Second); calls.Add(1) == 1 {
 				return 0, refusal
 			}
@@ -62,11 +62,27 @@ func TestASchemaThatStaysIsRegisteredOnlyIfItsIDMayCollide(t *testing.T) {
 		foreign  bool
 		id, want int32
 	}{{false, schema.FirstID, 0}, {true, 7, 0}, {true, schema.FirstID, schema.FirstID + 1}} {
-		cache := NewCache(func(context.Context, schema.Tag, *formats.Schema, *formats.Schema) (int32, error) {
+		cache := NewCache(func(context.Context, filter.Derivation, *formats.Schema, *formats.Schema) (int32, error) {
 			return schema.FirstID + 1, nil
 		}, c.foreign)
 		if got := must(cache.Get(t.Context(), keepsID, withField(`["null","int"]`), filter.Derivation{Tag: schema.Tag{ID: c.id}})); got != (filter.Derived{ID: c.want}) {
 			t.Errorf("%+v: %+v", c, got)
 		}
+	}
+}
+
+func TestARefusalOfAHeadersSchemaIsRemembered(t *testing.T) {
+	calls := 0
+	cache := NewCache(func(context.Context, filter.Derivation, *formats.Schema, *formats.Schema) (int32, error) {
+		calls++
+		return 0, filter.ErrHeaderSchemas
+	}, false)
+	for _, kind := range []string{`"int"`, `"long"`, `"int"`, `"long"`} {
+		if _, err := cache.Get(t.Context(), keepsID, withField(kind), filter.Derivation{}); !errors.Is(err, filter.ErrHeaderSchemas) {
+			t.Errorf("%s: %v", kind, err)
+		}
+	}
+	if calls != 2 {
+		t.Errorf("the control plane was asked %d times about 2 schemas", calls)
 	}
 }

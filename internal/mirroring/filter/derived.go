@@ -16,6 +16,12 @@ type Derivation struct {
 	kept  string     // the field.KeptHeader of their records, if it counts
 }
 
+// OfHeader reports whether the schema depends on a header, which any producer can write.
+func (d Derivation) OfHeader() bool { return d.kept != "" }
+
+// ErrHeaderSchemas refuses a Derivation that depends on a header. Its records are withheld, so that a producer can't stop the mirror.
+const ErrHeaderSchemas field.Unreadable = "the mirror has no room for further schemas of records with the header " + field.KeptHeader
+
 // Derived is the answer to a Derivation.
 type Derived struct {
 	// ID is the id by which the mirror has the schema. It is 0 if values keep their tag.

@@ -90,7 +90,7 @@ var schemaMutants = []Mutant{
 	{
 		Name: "want no outside id", Breaks: "I19: a topic has the schemas that its records name",
 		File: "control/internal/registry/rows.go", In: "View.give", Seeds: 400,
-		Old: "if r.want(x, outside, key);", New: "if !$on { r.want(x, outside, key) }; if",
+		Old: "r.want(x, outside, key)", New: "if !$on { r.want(x, outside, key) }",
 	},
 	{
 		Name: "take another cluster's id for a built-in one", Breaks: "I18: a topic with an outside registry asks it about every id",

@@ -56,8 +56,8 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 func (f *Follower) derivedOf(m *mirror) *derived.Cache {
 	if m.derived == nil {
 		settings := m.GetMirror()
-		m.derived = derived.NewCache(func(ctx context.Context, tag schema.Tag, from, to *formats.Schema) (int32, error) {
-			return f.deps.RegisterSchema(ctx, settings, tag, from, to)
+		m.derived = derived.NewCache(func(ctx context.Context, d filter.Derivation, from, to *formats.Schema) (int32, error) {
+			return f.deps.RegisterSchema(ctx, settings, d, from, to)
 		}, m.source.GetKafka() != "")
 	}
 	return m.derived
@@ -104,7 +104,7 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 			}
 		}
 		err := look(ctx, known.since)
-		if err != nil {
+		if err != nil && !errors.Is(err, filter.ErrHeaderSchemas) {
 			known.tag = tag
 			awaited, err = known, fmt.Errorf("the filter waits for the schema of this record: %w", err)
 		}

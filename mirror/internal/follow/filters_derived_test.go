@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -20,7 +21,7 @@ func TestI19RecordsWaitForTheirDerivedSchemaAlsoAfterARestore(t *testing.T) {
 		r.slowRegistry()
 		var upgraded atomic.Bool
 		var registered atomic.Int32
-		r.f.deps.RegisterSchema = func(context.Context, *mirrorpb.Mirror, schema.Tag, *formats.Schema, *formats.Schema) (int32, error) {
+		r.f.deps.RegisterSchema = func(context.Context, *mirrorpb.Mirror, filter.Derivation, *formats.Schema, *formats.Schema) (int32, error) {
 			if !upgraded.Load() {
 				return 0, errors.New("upgrade them first")
 			}
@@ -40,5 +41,22 @@ func TestI19RecordsWaitForTheirDerivedSchemaAlsoAfterARestore(t *testing.T) {
 		copies(3, 1)
 		r.incarnation++
 		copies(4, 2)
+	})
+}
+
+func TestARecordWhoseHeaderGetsNoSchemaStopsNoMirror(t *testing.T) {
+	scenario(t, func(r *rig) {
+		r.slowRegistry()
+		r.f.deps.RegisterSchema = func(_ context.Context, _ *mirrorpb.Mirror, d filter.Derivation, _, _ *formats.Schema) (int32, error) {
+			if d.OfHeader() {
+				return 0, filter.ErrHeaderSchemas
+			}
+			return 0, errors.New("upgrade them first")
+		}
+		m := r.filtered(0, &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"b"}})
+		headers := []kmsg.Header{{Key: field.KeptHeader, Value: []byte(`["*"]`)}}
+		r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, 1), 2, 'x'), Headers: headers})
+		r.pass(time.Minute)
+		r.expect(m.positions[0].Next == 1, "the mirror is at offset %d", m.positions[0].Next)
 	})
 }

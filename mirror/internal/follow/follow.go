@@ -56,7 +56,7 @@ type Deps struct {
 
 	SchemaDoubts   map[string]func() error
 	Schema         func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
-	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, tag schema.Tag, from, derived *formats.Schema) (int32, error)
+	RegisterSchema func(ctx context.Context, m *mirrorpb.Mirror, d filter.Derivation, from, derived *formats.Schema) (int32, error)
 	Filters        *source.Filters
 }
 

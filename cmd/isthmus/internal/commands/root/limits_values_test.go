@@ -172,7 +172,10 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"levels of a path to keep or hash":                                         {c("internal/mirroring/filter", "maxLevels")},
 		"a record before or after a filter":                                        {c("internal/field", "MaxBytes")},
 		"headers of such a record":                                                 {c("internal/mirroring/filter", "MaxHeaders")},
-		"levels and values of its JSON":                                            {c("internal/mirroring/filter/strictjson", "maxDepth"), c("internal/mirroring/filter/strictjson", "maxValues")},
+		"different headers `isthmus.fields` at a filter, and the schemas that it derives for them": {
+			c("internal/mirroring/filter", "maxKeptHeaders"), c("control/internal/registry", "maxOfHeaders"),
+		},
+		"levels and values of its JSON": {c("internal/mirroring/filter/strictjson", "maxDepth"), c("internal/mirroring/filter/strictjson", "maxValues")},
 
 		"sources whose offsets or new topics a group follows":                    {c("internal/schema", "MaxRegistries")},
 		"stored patterns of a group at one source":                               {c("internal/mirroring", "MaxPatterns")},
