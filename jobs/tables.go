@@ -81,6 +81,9 @@ func (w *Worker) writeTables(ctx context.Context, t *table.Task, deadline time.T
 	phase = w.sched.Now()
 	w.appendRecords(ctx, in, jobs)
 	phase = w.sched.Now()
+	for _, j := range jobs { // before any promotion, so that no trim waits for one
+		j.tryToMaintain(ctx)
+	}
 	for _, j := range jobs {
 		r := j.end(ctx)
 		if r.Fault != "" && ctx.Err() == nil {
@@ -187,11 +190,22 @@ func describeColumns(schema iceberg.Schema) (all []table.Column) {
 	return all
 }
 
-// end rewrites what the table needs, and returns the result.
+// tryToMaintain lets the job go on if maintenance fails, because new rows may wait for a promotion that doesn't need the same files.
+func (j *tableJob) tryToMaintain(ctx context.Context) {
+	if j.err != nil || j.Purge {
+		return
+	}
+	before := slices.Clone(j.partitions)
+	if err := j.maintain(ctx); err != nil {
+		j.faults, j.partitions = append(j.faults, err), before // a later commit must not report rows as erased
+	}
+}
+
+// end promotes the table's columns, and returns the result.
 func (j *tableJob) end(ctx context.Context) table.Result {
-	for _, step := range []func(context.Context) error{j.maintain, j.promote} { // so that a trim waits for no promotion
-		if j.err == nil && !j.Purge {
-			j.err = step(ctx)
+	if j.err == nil {
+		if err := j.promote(ctx); err != nil {
+			j.err = fmt.Errorf("new rows wait for a change of type: %w", err)
 		}
 	}
 	r := j.result

@@ -358,3 +358,79 @@ func TestASweepReportsFilesFromTheWholeList(t *testing.T) {
 		t.Errorf("%d files, up to %s", len(found), found[len(found)-1:])
 	}
 }
+
+// loseFile deletes the data file of a table that has an offset.
+func (b *fixture) loseFile(w *table.Work, offset int64) string {
+	b.t.Helper()
+	store := b.stores["default"].Store
+	opened, err := iceberg.Open(b.t.Context(), &iceberg.Place{Store: store, Prefix: w.Prefix, URL: w.Location}, w.Pointer)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	files, err := opened.Files(b.t.Context())
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	name := files[slices.IndexFunc(files, func(f iceberg.DataFile) bool { return f.Offsets[0].First == offset })].Name
+	if err := store.Delete(b.t.Context(), w.Prefix+name); err != nil {
+		b.t.Fatal(err)
+	}
+	return name
+}
+
+func TestFailingMaintenanceStopsNoPromotion(t *testing.T) {
+	b, w := newFixture(t), newTable(1, table.JSON)
+	b.place(valuesBatch(`{"id": 1}`, `{"id": 2}`), &w)
+	b.write(&w)
+	b.place(valuesBatch(`{"price": 3}`), &w)
+	b.write(&w)
+	name := b.loseFile(&w, 0)
+	w.Partitions[0].Deleted = 1
+	b.place(valuesBatch(`{"price": 3.5}`), &w)
+	if r := b.write(&w)[0]; !strings.Contains(r.Fault, name) || w.Partitions[0].Next != 4 || w.Partitions[0].Erased != 0 {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestAFileThatStopsAPromotionIsNamed(t *testing.T) {
+	b, w := newFixture(t), newTable(1, table.JSON)
+	b.place(valuesBatch(`{"price": 3}`), &w)
+	b.write(&w)
+	name := b.loseFile(&w, 0)
+	b.place(valuesBatch(`{"price": 3.5}`), &w)
+	if r := b.write(&w)[0]; !strings.Contains(r.Fault, "new rows wait for a change of type") || !strings.Contains(r.Fault, name) || r.Backlog {
+		t.Errorf("%+v", r)
+	}
+	w.Partitions[0].Deleted = 1 // a trim drops the file without reading it
+	if r := b.write(&w)[0]; r.Fault != "" || b.prices(&w) != "1=3.5" {
+		t.Errorf("%+v", r)
+	}
+}
+
+type seenPuts struct {
+	objstore.Store
+	see func(key string)
+}
+
+func (s seenPuts) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
+	s.see(key)
+	return s.Store.PutNew(ctx, key, body, crc32c)
+}
+
+func TestATrimWaitsForNoPromotionOfAnotherTable(t *testing.T) {
+	b, widened, trimmed := newFixture(t), newTable(1, table.JSON), newTable(2, table.JSON)
+	b.place(valuesBatch(`{"price": 1}`, `{"price": 2}`), &widened, &trimmed)
+	b.write(&widened, &trimmed)
+	b.place(valuesBatch(`{"price": 2.5}`), &widened)
+	trimmed.Partitions[0].Deleted = 1
+	var commits []bool // whether each is of the trimmed table
+	b.stores["default"].Store = seenPuts{b.stores["default"].Store, func(key string) {
+		if strings.HasSuffix(key, ".metadata.json") {
+			commits = append(commits, strings.HasPrefix(key, trimmed.Prefix))
+		}
+	}}
+	r := b.write(&widened, &trimmed)
+	if !slices.Equal(commits, []bool{true, false, false}) || b.prices(&trimmed) != "1=2" || b.prices(&widened) != "0=1 1=2 2=2.5" {
+		t.Errorf("%v, %+v", commits, r)
+	}
+}
