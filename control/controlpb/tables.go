@@ -22,7 +22,7 @@ func (x *TableSettings) Decode() table.Settings {
 
 func encodeColumns(columns []table.Column) (all []*TableColumn) {
 	for _, c := range columns {
-		all = append(all, &TableColumn{Name: c.Name, Type: c.Type, Source: c.Source})
+		all = append(all, &TableColumn{Name: c.Name, Type: c.Type, Source: c.Source, Converts: c.Converts})
 	}
 	return all
 }
@@ -30,7 +30,7 @@ func encodeColumns(columns []table.Column) (all []*TableColumn) {
 // DecodeTableColumns returns the columns of messages.
 func DecodeTableColumns(columns []*TableColumn) (all []table.Column) {
 	for _, c := range columns {
-		all = append(all, table.Column{Name: c.GetName(), Type: c.GetType(), Source: c.GetSource()})
+		all = append(all, table.Column{Name: c.GetName(), Type: c.GetType(), Source: c.GetSource(), Converts: c.GetConverts()})
 	}
 	return all
 }

@@ -102,10 +102,12 @@ func (x *TableSettings) GetLayout() string {
 }
 
 type TableColumn struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // Iceberg's name, or a text such as list<struct<id: long>>
-	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"` // the field of the records
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Type   string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // Iceberg's name, or a text such as list<struct<id: long>>
+	Source string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"` // the field of the records
+	// Only in settings, and ignored in requests: the field's own column gets the type. Otherwise a further column that version 0.6 has added for it stays in use.
+	Converts      bool `protobuf:"varint,4,opt,name=converts,proto3" json:"converts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -161,6 +163,13 @@ func (x *TableColumn) GetSource() string {
 	return ""
 }
 
+func (x *TableColumn) GetConverts() bool {
+	if x != nil {
+		return x.Converts
+	}
+	return false
+}
+
 // Table is a table as the state keeps it.
 type Table struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -179,14 +188,15 @@ type Table struct {
 	Backlog       bool                   `protobuf:"varint,13,opt,name=backlog,proto3" json:"backlog,omitempty"`      // the last task left work, so the next one is due at once
 	Fault         string                 `protobuf:"bytes,14,opt,name=fault,proto3" json:"fault,omitempty"`           // why the last task failed, in whole or in part
 	FailingSince  int64                  `protobuf:"varint,15,opt,name=failing_since,json=failingSince,proto3" json:"failing_since,omitempty"`
-	Tried         int64                  `protobuf:"varint,16,opt,name=tried,proto3" json:"tried,omitempty"`                       // when the last task ended
-	Maintained    int64                  `protobuf:"varint,17,opt,name=maintained,proto3" json:"maintained,omitempty"`             // when files were last merged and expired
-	Appends       int32                  `protobuf:"varint,18,opt,name=appends,proto3" json:"appends,omitempty"`                   // commits since then
-	Swept         int64                  `protobuf:"varint,19,opt,name=swept,proto3" json:"swept,omitempty"`                       // when its files were last listed
-	Garbage       []*TableGarbage        `protobuf:"bytes,20,rep,name=garbage,proto3" json:"garbage,omitempty"`                    // oldest first
-	MissedAt      int64                  `protobuf:"varint,21,opt,name=missed_at,json=missedAt,proto3" json:"missed_at,omitempty"` // when a task last found that retention had removed records first
-	Namespace     string                 `protobuf:"bytes,30,opt,name=namespace,proto3" json:"namespace,omitempty"`                // in the catalog; the same for all tables of a share
-	Name          string                 `protobuf:"bytes,31,opt,name=name,proto3" json:"name,omitempty"`                          // in that namespace
+	Tried         int64                  `protobuf:"varint,16,opt,name=tried,proto3" json:"tried,omitempty"`                                // when the last task ended
+	Maintained    int64                  `protobuf:"varint,17,opt,name=maintained,proto3" json:"maintained,omitempty"`                      // when files were last merged and expired
+	Appends       int32                  `protobuf:"varint,18,opt,name=appends,proto3" json:"appends,omitempty"`                            // commits since then
+	Swept         int64                  `protobuf:"varint,19,opt,name=swept,proto3" json:"swept,omitempty"`                                // when its files were last listed
+	Garbage       []*TableGarbage        `protobuf:"bytes,20,rep,name=garbage,proto3" json:"garbage,omitempty"`                             // oldest first
+	MissedAt      int64                  `protobuf:"varint,21,opt,name=missed_at,json=missedAt,proto3" json:"missed_at,omitempty"`          // when a task last found that retention had removed records first
+	CreatedLate   bool                   `protobuf:"varint,22,opt,name=created_late,json=createdLate,proto3" json:"created_late,omitempty"` // retention was due when it was created, so it gets no extra day for older records
+	Namespace     string                 `protobuf:"bytes,30,opt,name=namespace,proto3" json:"namespace,omitempty"`                         // in the catalog; the same for all tables of a share
+	Name          string                 `protobuf:"bytes,31,opt,name=name,proto3" json:"name,omitempty"`                                   // in that namespace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,6 +376,13 @@ func (x *Table) GetMissedAt() int64 {
 		return x.MissedAt
 	}
 	return 0
+}
+
+func (x *Table) GetCreatedLate() bool {
+	if x != nil {
+		return x.CreatedLate
+	}
+	return false
 }
 
 func (x *Table) GetNamespace() string {
@@ -1590,11 +1607,12 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"\ffreshness_ms\x18\x02 \x01(\x03R\vfreshnessMs\x12!\n" +
 	"\fretention_ms\x18\x03 \x01(\x03R\vretentionMs\x129\n" +
 	"\acolumns\x18\x04 \x03(\v2\x1f.isthmus.control.v1.TableColumnR\acolumns\x12\x16\n" +
-	"\x06layout\x18\x05 \x01(\tR\x06layout\"M\n" +
+	"\x06layout\x18\x05 \x01(\tR\x06layout\"i\n" +
 	"\vTableColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
-	"\x06source\x18\x03 \x01(\tR\x06source\"\xea\x05\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\x12\x1a\n" +
+	"\bconverts\x18\x04 \x01(\bR\bconverts\"\x8d\x06\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\fR\x04uuid\x12\x19\n" +
@@ -1621,7 +1639,8 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"\aappends\x18\x12 \x01(\x05R\aappends\x12\x14\n" +
 	"\x05swept\x18\x13 \x01(\x03R\x05swept\x12:\n" +
 	"\agarbage\x18\x14 \x03(\v2 .isthmus.control.v1.TableGarbageR\agarbage\x12\x1b\n" +
-	"\tmissed_at\x18\x15 \x01(\x03R\bmissedAt\x12\x1c\n" +
+	"\tmissed_at\x18\x15 \x01(\x03R\bmissedAt\x12!\n" +
+	"\fcreated_late\x18\x16 \x01(\bR\vcreatedLate\x12\x1c\n" +
 	"\tnamespace\x18\x1e \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x1f \x01(\tR\x04name\"\xd4\x01\n" +
 	"\vTableCommit\x12\x18\n" +

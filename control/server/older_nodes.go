@@ -20,3 +20,10 @@ func forgetFormats(seen *mirrorpb.Answer) {
 func forgetTaken(r *controlpb.CopySchemaRequest, rules uint32) {
 	r.Taken = r.GetTaken() && rules >= base.DerivedSchemaRules
 }
+
+// forgetConverts clears a field that the state machine sets itself, under the rules that have it.
+func forgetConverts(x *controlpb.TableSettings) {
+	for _, c := range x.GetColumns() {
+		c.Converts = false
+	}
+}

@@ -38,6 +38,7 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 	case settings != nil && settings.GetFreshnessMs() < least.Milliseconds():
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.InvalidConfig), Reason: fmt.Sprintf("the freshness must be at least %s", least)}, nil
 	}
+	forgetConverts(settings)
 	uuid := make([]byte, 16)
 	rand.Read(uuid)                                         // never fails
 	uuid[6], uuid[8] = uuid[6]&0x0f|0x40, uuid[8]&0x3f|0x80 // version 4

@@ -58,7 +58,12 @@ type Column struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
 	Source string `json:"field"`
+	// Converts is for a chosen type: the field's own column gets it. Otherwise a further column that version 0.6 has added for it stays in use.
+	Converts bool `json:"-"`
 }
+
+// SuccessorSuffix marks a column that will take the place of its field's column, once it has the values of the older rows.
+const SuccessorSuffix = "__next"
 
 var columnType = regexp.MustCompile(`^(?:boolean|int|long|float|double|string|binary|date|timestamp|timestamptz|decimal\(([1-9]\d?), ([1-9]?\d)\))$`)
 

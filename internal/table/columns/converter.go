@@ -63,7 +63,7 @@ func NewConverter(s *table.Settings, columns iceberg.Schema, registry *RegistryC
 	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, s.Format == table.Registry)
 	c.owned.recordName = c.own(recordName, iceberg.String, s.Format == table.Registry)
 	for _, column := range s.Columns {
-		c.choose(column.Source, iceberg.Type(column.Type))
+		c.choose(column)
 	}
 	c.reindex()
 	return c

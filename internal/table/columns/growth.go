@@ -21,7 +21,7 @@ const (
 type growth struct {
 	layout  string
 	schema  iceberg.Schema
-	chosen  map[string]iceberg.Type // by field
+	chosen  map[string]table.Column // by field
 	leaves  int                     // primitive columns for fields, including nested ones
 	structs int                     // including nested ones
 	lastID  int
@@ -32,7 +32,7 @@ type growth struct {
 }
 
 func newGrowth(layout string, schema iceberg.Schema) growth {
-	return growth{layout: layout, schema: schema.Clone(), chosen: map[string]iceberg.Type{}, leaves: leavesOf(schema), structs: structsOf(schema), lastID: schema.LastID()}
+	return growth{layout: layout, schema: schema.Clone(), chosen: map[string]table.Column{}, leaves: leavesOf(schema), structs: structsOf(schema), lastID: schema.LastID()}
 }
 
 func leavesOf(columns iceberg.Schema) (n int) {
@@ -74,29 +74,38 @@ func (g *growth) own(name string, t iceberg.Type, needed bool) int {
 	return len(g.schema) - 1
 }
 
-// choose gives a field the type that the table's owner has chosen. If the field's column can't be widened to it, it gets a successor.
-func (g *growth) choose(source string, t iceberg.Type) {
-	if g.chosen[source] = t; g.chosenColumn(source) >= 0 {
+// choose gives a field the type that the table's owner has chosen. If the field's column can't be widened to it, it gets a successor. So
+// does a field with former columns, which may have values that only the wider type holds.
+func (g *growth) choose(c table.Column) {
+	if g.chosen[c.Source] = c; g.chosenColumn(c.Source) >= 0 {
 		return
 	}
-	switch i := columnOf(g.schema, source); {
-	case i >= 0 && g.schema[i].Type.Widens(t):
+	t, full := iceberg.Type(c.Type), g.leaves >= table.MaxColumns
+	switch i := columnOf(g.schema, c.Source); {
+	case i >= 0 && g.schema[i].Type.Widens(t) && (full || len(columnsOf(g.schema, c.Source)) == 1):
 		g.schema[i].Type = t
 		g.changed()
-	case g.leaves >= table.MaxColumns:
+	case full:
 	case i >= 0:
 		g.leaves++
-		addSuccessor(&g.schema, iceberg.Column{ID: g.newID(), Type: t, Source: source})
+		addSuccessor(&g.schema, iceberg.Column{ID: g.newID(), Type: t, Source: c.Source})
 	default:
-		g.add(&g.schema, member{source, &shape{kind: t}}, false, 0)
+		g.add(&g.schema, member{c.Source, &shape{kind: t}}, false, 0)
 	}
 }
 
 // chosenColumn returns the position of a field's column if it has the chosen type, or has been widened from that type. Otherwise it is -1.
+// For a type that was chosen in version 0.6, it may be a further column: the owner's queries read that one.
 func (g *growth) chosenColumn(source string) int {
-	t, chosen := g.chosen[source]
-	if i := columnOf(g.schema, source); chosen && i >= 0 && (g.schema[i].Type == t || t.Widens(g.schema[i].Type)) {
-		return i
+	c, chosen := g.chosen[source]
+	if !chosen {
+		return -1
+	}
+	own, t := columnsOf(g.schema, source), iceberg.Type(c.Type)
+	for _, i := range slices.Backward(own) {
+		if has := g.schema[i].Type; (has == t || t.Widens(has)) && (!c.Converts || i == current(g.schema, own)) {
+			return i
+		}
 	}
 	return -1
 }
@@ -122,6 +131,9 @@ func (g *growth) needAll(columns *iceberg.Schema, members []member, depth int) {
 			return
 		}
 		if at := columnOf(*columns, m.source); at >= 0 {
+			if chosen := g.chosenColumn(m.source); depth == 0 && chosen >= 0 {
+				at = chosen
+			}
 			g.extend(&(*columns)[at], m.shape, depth)
 			continue
 		}

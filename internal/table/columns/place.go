@@ -55,7 +55,7 @@ func (c *Converter) reindex() {
 	c.root = newIndex(c.schema, "")
 	for source := range c.chosen {
 		if i := c.chosenColumn(source); i >= 0 {
-			c.root.chosen[i] = true
+			c.root.bySource[source], c.root.chosen[i] = i, true
 		}
 	}
 }

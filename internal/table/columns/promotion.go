@@ -1,12 +1,14 @@
 package columns
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"math/big"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/tidwall/gjson"
@@ -27,7 +29,7 @@ type Promotion struct {
 // move fills one column from the other columns of its field, among the parts of the column at the end of a path of positions.
 type move struct {
 	path []int
-	from []int
+	from []int // oldest first, because later columns have only copies of a row's value
 	to   int
 }
 
@@ -50,7 +52,9 @@ func (p *Promotion) find(columns iceberg.Schema, path []int, last bool) {
 					promote(columns, own)
 					to = i
 				}
-				p.moves = append(p.moves, move{path, slices.DeleteFunc(own, func(j int) bool { return j == to }), to})
+				from := slices.DeleteFunc(own, func(j int) bool { return j == to })
+				slices.SortStableFunc(from, func(a, b int) int { return cmp.Compare(columns[a].ID, columns[b].ID) })
+				p.moves = append(p.moves, move{path, from, to})
 			}
 		}
 		p.find(columns[i].Parts, append(slices.Clip(path), i), last)
@@ -84,6 +88,25 @@ func (p *Promotion) Apply(r *iceberg.Row) {
 	for _, m := range p.moves {
 		p.apply(&m, p.c.root, r, r.Fields, m.path)
 	}
+	if strings.Contains(r.Error, stayed) && !hasStayed(p.c.root, r.Fields) {
+		r.Error = "" // of an earlier promotion, to a type that didn't hold the value
+	}
+}
+
+const stayed = ", and has stayed in its former column of the type "
+
+// hasStayed reports whether the value of some field is only in a former column.
+func hasStayed(x *index, values []iceberg.Value) bool {
+	for i, v := range values {
+		c, parts := &x.columns[i%len(x.columns)], x.parts[i%len(x.columns)]
+		if !v.IsNull() && c.Name != "" && !c.Own() && values[x.bySource[c.Source]].IsNull() {
+			return true
+		}
+		if parts != nil && hasStayed(parts, v.Parts) {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *Promotion) apply(m *move, x *index, r *iceberg.Row, values []iceberg.Value, path []int) {
@@ -110,7 +133,7 @@ func (p *Promotion) apply(m *move, x *index, r *iceberg.Row, values []iceberg.Va
 		unconverted = &x.columns[i]
 	}
 	if unconverted != nil && r.Error == "" {
-		r.Error = fmt.Sprintf("field %.40q doesn't fit the type %.60s, and has stayed in its former column of the type %.60s",
+		r.Error = fmt.Sprintf("field %.40q doesn't fit the type %.60s"+stayed+"%.60s",
 			x.path+unconverted.Source, x.columns[m.to].TypeText(), unconverted.TypeText())
 	}
 }

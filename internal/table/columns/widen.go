@@ -13,9 +13,6 @@ import (
 // A column of numbers gets a wider type at the first value that needs one, if that type holds all earlier values. Only the order of the
 // values decides, and not which of them are converted together.
 
-// successorSuffix marks a column that will take the place of its field's column, once it has the values of the older rows. See Promotion.
-const successorSuffix = "__next"
-
 // columnOf returns the position of the column that takes a field's new values, or -1.
 func columnOf(columns iceberg.Schema, source string) int {
 	return current(columns, columnsOf(columns, source))
@@ -27,7 +24,7 @@ func current(columns iceberg.Schema, own []int) int {
 		return -1
 	}
 	for _, i := range slices.Backward(own[1:]) {
-		if strings.HasPrefix(columns[i].Name, columns[own[0]].Name+successorSuffix) {
+		if strings.HasPrefix(columns[i].Name, columns[own[0]].Name+table.SuccessorSuffix) {
 			return i
 		}
 	}
@@ -37,7 +34,7 @@ func current(columns iceberg.Schema, own []int) int {
 // addSuccessor appends a column that will replace the column of its field.
 func addSuccessor(columns *iceberg.Schema, c iceberg.Column) {
 	first := (*columns)[columnsOf(*columns, c.Source)[0]]
-	c.Name = numbered(first.Name+successorSuffix, *columns)
+	c.Name = numbered(first.Name+table.SuccessorSuffix, *columns)
 	*columns = append(*columns, c)
 }
 

@@ -268,7 +268,7 @@ func TestFilesHaveWhatEnginesNeed(t *testing.T) {
 	}
 	body := must(p.get(ctx, files[0].Name))
 	schema, _ := must(parquet.OpenFile(bytes.NewReader(body), int64(len(body)))).Lookup("iceberg.schema")
-	if strings.Count(schema, `required":true`) != 2 || !strings.Contains(schema, "coalesce(l, l__double)") {
+	if strings.Count(schema, `required":true`) != 2 || !strings.Contains(schema, "has used another: l, l__double") {
 		t.Errorf("the footer has the schema %s", schema)
 	}
 }

@@ -82,24 +82,21 @@ func (c *Column) fieldType() *fieldType {
 // A doc is the name of the column's field, or a sentence that begins with these words around the quoted name.
 const docBefore, docAfter = "Field ", " is in "
 
-// doc returns what engines show as the comment of a column. If the field has several columns, the comment says how to query them.
+// doc returns what engines show as the comment of a column. If the field has several columns, the comment names them.
 func (s Schema) doc(c *Column) string {
 	if c.ID < firstColumnID || c.Own() {
 		return ""
 	}
 	var names []string
-	numeric := true
 	for i := range s {
 		if o := &s[i]; o.Source == c.Source && !o.Own() {
-			names, numeric = append(names, o.Name), numeric && o.Type.Numeric()
+			names = append(names, o.Name)
 		}
 	}
 	begin, list := docBefore+strconv.Quote(c.Source)+docAfter, strings.Join(names, ", ")
 	switch {
-	case len(names) > 1 && numeric:
-		return begin + "several columns: coalesce(" + list + ") has all its values"
 	case len(names) > 1:
-		return begin + "several columns, by the type of its value: " + list
+		return begin + "the first of these columns, unless version 0.6 of isthmus has used another: " + list
 	case sourceIn(c.Source) != c.Source:
 		return begin + "this column"
 	}

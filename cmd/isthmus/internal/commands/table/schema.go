@@ -132,7 +132,8 @@ func columnNotes(t *client.Table) (notes []string) {
 	}
 	for _, c := range schema {
 		if own := names[c.Source]; len(own) > 1 && own[0] == c.Name {
-			notes = append(notes, fmt.Sprintf("field %q has several columns: %s (docs/use/tables.md#when-a-fields-type-changes)", c.Source, strings.Join(own, ", ")))
+			notes = append(notes, fmt.Sprintf("field %q has the column %s, and from changes of its type also %s (docs/use/tables.md#when-a-fields-type-changes)",
+				c.Source, c.Name, strings.Join(own[1:], ", ")))
 		}
 		chosen := func(same func(a, b string) bool) int {
 			return slices.IndexFunc(t.Settings.Columns, func(x table.Column) bool { return same(x.Source, c.Source) })

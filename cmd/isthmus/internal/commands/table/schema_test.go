@@ -33,7 +33,7 @@ func TestATypeIsChosenByFieldOrByColumn(t *testing.T) {
 func TestNotesAboutColumns(t *testing.T) {
 	got := columnNotes(&client.Table{Columns: someColumns, Settings: table.Settings{Columns: []table.Column{{Source: "_ID"}, {Source: "after"}}}})
 	if want := []string{
-		`field "unitPrice" has several columns: unitprice, unitprice__double (docs/use/tables.md#when-a-fields-type-changes)`,
+		`field "unitPrice" has the column unitprice, and from changes of its type also unitprice__double (docs/use/tables.md#when-a-fields-type-changes)`,
 		`a type is chosen for the field "_ID", and not for the field "_id" of the records`,
 	}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)

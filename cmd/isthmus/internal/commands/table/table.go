@@ -80,10 +80,11 @@ func chooseTypes(chosen, columns []table.Column, pairs []string) ([]table.Column
 		if err != nil {
 			return nil, usage.Error{Err: err}
 		}
-		if i := slices.IndexFunc(chosen, func(have table.Column) bool { return have.Source == c.Source }); i >= 0 {
-			chosen[i] = c
-		} else {
+		c.Converts = len(columns) > 0
+		if i := slices.IndexFunc(chosen, func(have table.Column) bool { return have.Source == c.Source }); i < 0 {
 			chosen = append(chosen, c)
+		} else if chosen[i].Type != c.Type {
+			chosen[i] = c
 		}
 	}
 	return chosen, nil
