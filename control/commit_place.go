@@ -256,8 +256,9 @@ func (pl *placement) finishPartition() {
 	event.Locations = pl.locations
 	pl.events = append(pl.events, event)
 	// Without retention by size, only the oldest index entry decides when retention is due. So an append matters only if the partition was
-	// empty. A mirror that waits for its table also depends on the gaps before its source's log start.
-	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 || pl.state.mirrors.readOnly(pl.log.topic) != nil {
+	// empty. A mirror that waits for its table also depends on the gaps before its source's log start, and a hold ends at a
+	// number of entries.
+	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 || pl.log.entries > maxHeldEntries || pl.state.mirrors.readOnly(pl.log.topic) != nil {
 		pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
 	}
 }

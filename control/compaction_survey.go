@@ -79,7 +79,7 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds()+v.margin {
 				break // this index entry is too recent to compact, and so are all later entries
 			}
-			expiring := v.expiresSoon(retention, e) && !s.heldLong(v.entries.p, e, v.now)
+			expiring := v.expiresSoon(retention, e) && !s.heldLong(v.entries.p, e, v.now, v.config.Wait)
 			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || expiring || (!fresh && int64(e.length) >= v.config.Small) {
 				v.end(s, at, &b, true)
 				v.pinning(s, at, e, retention)

@@ -91,12 +91,16 @@ func (s *State) nothingPassed(m *mirrorpb.Mirror, t *topicEntry) bool {
 	return m.GetSettings().GetFilter() != nil && !s.widened(t) && !slices.ContainsFunc(t.slots, passed)
 }
 
-// tableHasMore reports whether a mirror's table may have rows that its source has lost, by retention or by log compaction.
+// tableHasMore reports whether a mirror's table may have or await rows that its source has lost, by retention or by log compaction.
 func (s *State) tableHasMore(m *mirrorpb.Mirror, t *topicEntry) bool {
 	table := s.tables.of(t.topic.ID)
 	for i, rows := range table.GetPartitions() {
+		p, keeps := s.index.partitions.At(t.slots[i]), table.GetSettings().GetRetentionMs() != 0
+		if keeps && s.waitsFor(p, s.heldStart(p)) != nil {
+			return true
+		}
 		first := max(rows.GetFirst(), rows.GetDeleted())
-		expired := table.GetSettings().GetRetentionMs() != 0 && first < s.restartAt(s.index.partitions.At(t.slots[i]))
+		expired := keeps && first < s.restartAt(p)
 		if table.GetCommit().GetRows() > 0 && first < rows.GetNext() && (expired || s.compactedAfter(m, t, i, first)) {
 			return true
 		}
@@ -222,6 +226,7 @@ func (s *State) rewind(m *mirrorpb.Mirror, t *topicEntry, hides bool, r *Result)
 	if m.CopiedAgain, m.KnowsOlder, m.AgentLevel = s.clock.StateTime, true, filterLevel; hides {
 		m.Narrowed = s.clock.StateTime
 	}
+	s.releaseHeld(t, r)
 	for _, slot := range t.slots {
 		p := s.index.partitions.Mut(slot)
 		next, epochs := s.restartAt(p), s.epochEnds(p)

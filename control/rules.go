@@ -103,4 +103,5 @@ package control
 //	   A topic with an outside registry takes a built-in schema for an id in its records only if that registry lacks the id,
 //	   or is removed or promoted before it answers. The writer pays for that schema.
 //	   Retention waits for a table, also in a mirror whose source has removed the records. A table notes when it has missed some.
+//	   It also notes whether retention was due when it was created, and which of its types were chosen under these rules.
 const Rules = 18

@@ -106,7 +106,9 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 		}
 		have = proto.CloneOf(have)
 		// Setting Backlog makes a worker write the table at once, so that new columns appear even if no new record arrives.
-		have.Settings, have.Backlog = s.withLayout(change.GetAlter(), have.GetSettings().GetLayout()), true
+		settings := s.withLayout(change.GetAlter(), have.GetSettings().GetLayout())
+		s.noteNewTypes(settings, have.GetSettings())
+		have.Settings, have.Backlog = settings, true
 		s.tables.put(have)
 		detail = "alter table %s: " + s.describeTableSettings(change.GetAlter())
 	case change.GetDelete():
@@ -128,6 +130,18 @@ func (s *State) withLayout(x *controlpb.TableSettings, layout string) *controlpb
 		x.Layout = cmp.Or(x.GetLayout(), layout)
 	}
 	return x
+}
+
+// noteNewTypes tells the types that are chosen now from those of version 0.6, which may have further columns.
+func (s *State) noteNewTypes(x, before *controlpb.TableSettings) {
+	if s.rules < base.TableHoldRules {
+		return
+	}
+	for _, c := range x.GetColumns() {
+		c.Converts = !slices.ContainsFunc(before.GetColumns(), func(old *controlpb.TableColumn) bool {
+			return !old.GetConverts() && old.GetSource() == c.GetSource() && old.GetType() == c.GetType()
+		})
+	}
 }
 
 // describeTableSettings describes valid settings for the audit. Its text is part of the replicated state and must not change.
@@ -238,8 +252,9 @@ func (s *State) addTable(entry *topicEntry, settings *controlpb.TableSettings, u
 		Created: now, Maintained: now, Swept: now, Backlog: true,
 	}
 	for _, slot := range entry.slots {
-		start := s.index.partitions.At(slot).logStart
-		t.Partitions = append(t.Partitions, &controlpb.TablePartition{First: start, Next: start})
+		p := s.index.partitions.At(slot)
+		t.Partitions = append(t.Partitions, &controlpb.TablePartition{First: p.logStart, Next: p.logStart})
+		t.CreatedLate = t.GetCreatedLate() || s.retentionDue(p, &entry.topic)
 	}
 	s.tables.nameTable(t)
 	s.tables.put(proto.CloneOf(t))

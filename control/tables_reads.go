@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/base"
@@ -73,16 +74,21 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 	more := 0
 	for _, t := range s.Tables() {
 		var text string
+		late := t.GetSettings().GetFreshnessMs() + tableLate
+		idle := now-max(t.GetTried(), t.GetCreated()) >= late
 		if t.GetFault() != "" && now-t.GetFailingSince() >= tableLate {
 			text = fmt.Sprintf("table %s has been failing since %s: %s", t.GetTopic(), base.FormatTime(t.GetFailingSince()), t.GetFault())
-		} else if late := t.GetSettings().GetFreshnessMs() + tableLate; now-max(t.GetTried(), t.GetCreated()) >= late && s.tableOverdue(t, now-late) {
+		} else if (idle || changesType(t)) && s.tableOverdue(t, now-late) {
 			if hasWorker == nil {
 				hasWorker = s.sharesWithWorkers()
 			}
 			text = fmt.Sprintf("table %s is more than %s behind its topic: ", t.GetTopic(), time.Duration(late)*time.Millisecond)
-			if hasWorker[t.GetShare()] {
+			switch {
+			case !idle:
+				text += "new rows wait while a worker gives the older ones another type (docs/use/tables.md#when-a-fields-type-changes)"
+			case hasWorker[t.GetShare()]:
 				text += "upgrade the agents with the role jobs, or start more of them"
-			} else {
+			default:
 				text += "start an agent with --roles jobs in the bucket's account"
 			}
 		} else if c := t.GetCommit(); table.ManyErrors(c.GetErrors(), c.GetRows()) {
@@ -99,6 +105,14 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("%d more tables are failing, are behind or have many errors: see isthmus table list", more))
 	}
 	return warnings
+}
+
+// changesType reports whether a column of a table, or a member of one, has a successor. The table then gets no new rows.
+func changesType(t *controlpb.Table) bool {
+	return slices.ContainsFunc(t.GetCommit().GetColumns(), func(c *controlpb.TableColumn) bool {
+		return strings.Contains(c.GetType(), table.SuccessorSuffix) ||
+			strings.Count(c.GetName(), table.SuccessorSuffix) > strings.Count(c.GetSource(), table.SuccessorSuffix)
+	})
 }
 
 // tableOverdue reports whether a table has no Iceberg commit yet, or lacks a record that its topic got before the given time.

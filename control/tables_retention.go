@@ -17,6 +17,9 @@ const (
 	retentionWait = 24 * 60 * base.Minute
 	// minHeldBytes is how far a partition may exceed a retention.bytes that is smaller. A larger one may be exceeded by its own size.
 	minHeldBytes = 1 << 30
+	// maxHeldEntries is the most index entries of a partition that holds records. Unless workers merge them, they use the budget of the
+	// group that has written them, which may not be the table's owner.
+	maxHeldEntries = 30_000
 	// missedShown is how long a table is a problem after it has missed records.
 	missedShown = 24 * 60 * base.Minute
 )
@@ -32,7 +35,7 @@ func (s *State) waitsFor(p *partition, before int64) *controlpb.Table {
 // heldUntil returns the state time before which retention must leave a partition's first index entry to the topic's table, or 0.
 func (s *State) heldUntil(p *partition, c *topic.Config, first *extent) int64 {
 	t := s.waitsFor(p, first.end())
-	if t == nil || usedRoom(c, p.bytes-int64(first.length)) >= 1 {
+	if t == nil || p.entries > maxHeldEntries || usedRoom(c, p.bytes-int64(first.length)) >= 1 {
 		return 0
 	}
 	return holdEnd(t, c, first.committed)
@@ -40,7 +43,20 @@ func (s *State) heldUntil(p *partition, c *topic.Config, first *extent) int64 {
 
 // holdEnd returns when retention stops waiting for a table to copy a record that was committed at a time.
 func holdEnd(t *controlpb.Table, c *topic.Config, committed int64) int64 {
-	return max(committed+min(max(c.RetentionMs, 0), maxTableRetention), t.GetCreated()) + retentionWait
+	from := committed + min(max(c.RetentionMs, 0), maxTableRetention)
+	if !t.GetCreatedLate() {
+		from = max(from, t.GetCreated())
+	}
+	return from + retentionWait
+}
+
+// retentionDue reports whether a partition has expired records. A table that is created then must not renew the hold of the one before it.
+func (s *State) retentionDue(p *partition, t *topic.Topic) bool {
+	if p.entries == 0 || s.rules < base.TableHoldRules {
+		return false
+	}
+	first := p.first(&s.index.blocks)
+	return first.end() > p.logStart && s.index.expiry(p, t, &first) <= s.clock.StateTime
 }
 
 // usedRoom returns which part of the room for held records a partition of some bytes uses.
@@ -59,6 +75,17 @@ func (s *State) heldStart(p *partition) int64 {
 		}
 	}
 	return p.logStart
+}
+
+// releaseHeld raises a mirror's log starts past the records that it holds for its table, which then counts them as missed.
+func (s *State) releaseHeld(t *topicEntry, r *Result) {
+	for _, slot := range t.slots {
+		p := s.index.partitions.Mut(slot)
+		if start := s.heldStart(p); start > p.logStart {
+			p.logStart = start
+			s.startsRaised(p.topic, []*controlpb.LogStart{{Index: p.index, Offset: start}}, byRetention, r)
+		}
+	}
 }
 
 // scheduleHeld recomputes when retention is due in a topic, after its table has changed. The topic may be deleted.
@@ -81,10 +108,10 @@ func (s *State) scheduleAllHeld() {
 }
 
 // heldLong reports whether a table is so late that an index entry may stay long after its retention. Such entries must be merged like
-// others, or they would fill the index.
-func (s *State) heldLong(p *partition, e *extent, now int64) bool {
+// others, or they would fill the index. wait is how long an entry may wait for a merge.
+func (s *State) heldLong(p *partition, e *extent, now int64, wait time.Duration) bool {
 	t := s.waitsFor(p, e.end())
-	return t != nil && now-e.committed >= t.GetSettings().GetFreshnessMs()+tableLate
+	return t != nil && now-e.committed >= min(t.GetSettings().GetFreshnessMs(), 2*wait.Milliseconds())+tableLate
 }
 
 // lossWarning describes rows that a table has recently lost to retention, or is about to lose, at the wall-clock time now.
@@ -113,14 +140,17 @@ func (s *State) lossWarning(t *controlpb.Table, now int64) string {
 // lossAhead says when retention will remove the first index entry that a table lacks. It returns "" while there is no reason to worry.
 func (s *State) lossAhead(t *controlpb.Table, p *partition, e extent, now int64) string {
 	c, m := &s.topics.byID[p.topic].topic.Config, s.mirrors.of(p.topic)
+	held := e.base <= p.logStart && s.index.expiry(p, &s.topics.byID[p.topic].topic, &e) <= now
 	switch {
 	case !c.Cleanup.Expires() || s.rules < base.TableHoldRules:
-	case usedRoom(c, p.bytes) >= 0.5:
+	case held && usedRoom(c, p.bytes) >= 0.5:
 		return fmt.Sprintf("when partition %d has %d MiB", p.index, (c.RetentionBytes+max(c.RetentionBytes, minHeldBytes))>>20)
+	case held && p.entries >= maxHeldEntries/2:
+		return fmt.Sprintf("when partition %d has %d index entries", p.index, maxHeldEntries)
 	case now-max(e.committed, t.GetCreated()) < t.GetSettings().GetFreshnessMs()+tableLate:
 	case m.GetState() == following && fromKafka(m) && c.RetentionMs >= 0 && now-e.committed >= c.RetentionMs/2:
 		return fmt.Sprintf("when Kafka removes their records, which it keeps for %s", time.Duration(c.RetentionMs)*time.Millisecond)
-	case e.base <= p.logStart && s.index.expiry(p, &s.topics.byID[p.topic].topic, &e) <= now:
+	case held:
 		return "from " + base.FormatTime(holdEnd(t, c, e.committed))
 	}
 	return ""

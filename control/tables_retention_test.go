@@ -3,6 +3,7 @@ package control
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -144,4 +145,108 @@ func TestAMirrorOfKafkaWaitsForNoTable(t *testing.T) {
 	b.report("carts", &mirrorpb.Progress{}, &mirrorpb.PartitionProgress{SourceStart: 5})
 	b.equal(b.startAfter(0, "carts"), 5)
 	b.warnsOfTable("lacks rows", true)
+}
+
+func TestCreatingATableAgainRenewsNoHold(t *testing.T) {
+	b := newMirrorBed(t)
+	b.retainFor("retention.ms", "3600000")
+	b.changeTableOf("orders", true)
+	b.write("orders", 10)
+	b.equal(b.startAfter(retentionWait, "orders"), 0)
+	b.changeTableOf("orders", false)
+	b.changeTableOf("orders", true)
+	b.equal(b.startAfter(anHour-1, "orders"), 0)
+	b.equal(b.startAfter(1, "orders"), 10)
+}
+
+func TestAHoldEndsAtANumberOfEntries(t *testing.T) {
+	b := newMirrorBed(t)
+	b.retainFor("retention.ms", "3600000")
+	b.changeTableOf("orders", true)
+	for range maxHeldEntries {
+		b.write("orders", 1)
+	}
+	b.equal(b.startAfter(anHour, "orders"), 0)
+	b.warnsOfTable("when partition 0 has 30000 index entries", true)
+	b.write("orders", 1)
+	b.equal(b.startAfter(0, "orders"), 1)
+}
+
+func TestHeldEntriesAreMergedWhateverTheFreshness(t *testing.T) {
+	b := newMirrorBed(t)
+	b.changeTableOf("orders", true)
+	b.tables.of(b.topic("orders").ID).Settings.FreshnessMs = 24 * anHour
+	b.write("orders", 10)
+	p := b.index.partitions.At(b.topics.byID[b.topic("orders").ID].slots[0])
+	e := p.first(&b.index.blocks)
+	b.equal(b.heldLong(p, &e, e.committed+tableLate, 5*time.Minute), false)
+	b.equal(b.heldLong(p, &e, e.committed+tableLate+10*base.Minute, 5*time.Minute), true)
+}
+
+func TestALargeMirrorThatHoldsNothingIsNoRisk(t *testing.T) {
+	b := newMirrorBed(t)
+	b.retainFor("retention.bytes", "1")
+	b.ok(b.creation("copy", "orders", "acme"))
+	b.changeTableOf("copy", true)
+	b.write("orders", 10)
+	b.write("copy", 10, spanOf(0, 0, 10, 10))
+	p := *b.index.partitions.At(b.topics.byID[b.topic("copy").ID].slots[0])
+	p.bytes += minHeldBytes
+	b.equal(b.topic("copy").Config.RetentionBytes, 1)
+	b.equal(b.lossAhead(b.tables.of(p.topic), &p, p.first(&b.index.blocks), b.now), "")
+}
+
+func TestCopyingAgainCountsHeldRecordsAsMissed(t *testing.T) {
+	for _, rows := range []int64{0, 10} {
+		b := newCopiedBed(t, Rules)
+		b.changeTableOf("copy", true)
+		b.tableReaches("copy", rows, 0)
+		b.copies("copy", 10, 50, 50)
+		b.startsRaised(b.topic("orders").ID, []*controlpb.LogStart{{Offset: 30}}, byRetention, &Result{})
+		b.equal(b.startAfter(0, "copy"), rows)
+		b.refused(b.altering("copy", narrower, "a"), "table copy would lose")
+		b.ok(b.altering("copy", func(q *controlpb.AlterMirror) { wider(q); withHistory(q) }, "a", "b", "c"))
+		b.equal(b.startAfter(0, "copy"), 30)
+		b.warnsOfTable("lacks rows", true)
+	}
+}
+
+func TestALongChangeOfTypeIsAProblem(t *testing.T) {
+	b := newMirrorBed(t)
+	b.changeTableOf("orders", true)
+	b.write("orders", 10)
+	b.startAfter(anHour, "orders")
+	b.tableReaches("orders", 0, 0)
+	for _, x := range []struct {
+		column *controlpb.TableColumn
+		want   bool
+	}{
+		{&controlpb.TableColumn{Name: "a__next", Source: "a__next", Type: "long"}, false},
+		{&controlpb.TableColumn{Name: "a__next", Source: "a", Type: "double"}, true},
+		{&controlpb.TableColumn{Name: "a", Source: "a", Type: "struct<b: long, b__next: double>"}, true},
+	} {
+		b.tables.of(b.topic("orders").ID).Commit = &controlpb.TableCommit{Columns: []*controlpb.TableColumn{x.column}}
+		b.warnsOfTable("behind its topic: new rows wait", x.want)
+	}
+}
+
+func TestOnlyTypesThatAreChosenNowConvert(t *testing.T) {
+	b := newMirrorBedWith(t, base.TableHoldRules-1)
+	b.changeTableOf("orders", true)
+	choose := func(types ...string) (converts []bool) {
+		x := &controlpb.TableSettings{Format: "json", FreshnessMs: 60_000}
+		for i, kind := range types {
+			x.Columns = append(x.Columns, &controlpb.TableColumn{Source: "ab"[i : i+1], Type: kind})
+		}
+		b.ok(inOneof(&controlpb.TablesCommand{}, &controlpb.ChangeTableRequest{Topic: "orders", Change: &controlpb.ChangeTableRequest_Alter{Alter: x}}))
+		for _, c := range b.tables.of(b.topic("orders").ID).GetSettings().GetColumns() {
+			converts = append(converts, c.GetConverts())
+		}
+		return converts
+	}
+	b.equal(choose("date"), "[false]")
+	b.raiseRules(base.TableHoldRules)
+	b.equal(choose("date", "long"), "[false true]")
+	b.equal(choose("date", "long"), "[false true]")
+	b.equal(choose("string", "long"), "[true true]")
 }
