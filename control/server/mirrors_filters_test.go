@@ -88,7 +88,7 @@ func TestARefusedFilterNamesTheCause(t *testing.T) {
 		{"delete", withFingerprint(filterOf("json", "", "", "id"), ""), "needs the fingerprint"},
 		{"delete", withFingerprint(filterOf("json", "", "", "id"), "0123456789ABCDEF"), "16 hex digits"},
 		{"compact", filterOf("json", "", "id", ""), "need their keys"},
-		{"compact,delete", filterOf("json", "tenant=acme", "@key", ""), "would reveal the key"},
+		{"compact,delete", filterOf("json", "tenant=acme", "@key", ""), ""},
 		{"compact", filterOf("json", "tenant=acme", "id", "@key"), ""},
 	} {
 		wantRefusal(t, c.filter, w.op.ChangeMirror(ctx, ofKafka(fmt.Sprint("new-", i), c.policy, c.filter)), c.want)
@@ -266,7 +266,8 @@ func TestTheListingsHaveOnlyTheFieldsThatPass(t *testing.T) {
 		})
 	}
 	check("total customer(hashed)", "total", "customer")
-	must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", "", "voucher", ""), false)))
+	must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", "", "voucher", ""), true)))
+	w.copyAt("part", id, 1, 2)
 	check("voucher", "voucher")
 
 	copier := w.agents["hidden-export"] // it has only the role mirror
@@ -278,7 +279,12 @@ func TestTheListingsHaveOnlyTheFieldsThatPass(t *testing.T) {
 // copyFirst writes a record with a schema to hidden-source, and copies it to a filtered mirror, which then has that schema.
 func (w *partners) copyFirst(mirror string, id int32) {
 	w.t.Helper()
-	span := &mirrorpb.Span{Offsets: 1, Next: 1, FromEpoch: -1, Epoch: -1, Version: 1, Counts: &mirrorpb.Counts{Passed: 1}}
+	w.copyAt(mirror, id, 0, 1)
+}
+
+func (w *partners) copyAt(mirror string, id int32, offset int64, version uint32) {
+	w.t.Helper()
+	span := &mirrorpb.Span{Offsets: 1, From: offset, Next: offset + 1, FromEpoch: -1, Epoch: -1, Version: version, Counts: &mirrorpb.Counts{Passed: 1}}
 	w.node.service.node.Peek(func(st *control.State) {
 		w.topics["hidden-source"], _ = st.TopicByName("hidden-source")
 		w.topics[mirror], _ = st.TopicByName(mirror)

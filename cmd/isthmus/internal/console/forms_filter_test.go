@@ -215,7 +215,7 @@ func TestAFilterOfChangesNamesColumns(t *testing.T) {
 	}
 	const word = "You say that the table has REPLICA IDENTITY FULL"
 	if _, other := s.confirmed(filtering[0] + "&envelope=debezium&keep=id&where=tenant%3Dacme"); !strings.Contains(body, word) || strings.Contains(other, word) ||
-		!strings.Contains(other, "A delete is withheld if") {
+		!strings.Contains(other, "readers get a tombstone for it") {
 		t.Errorf("the two envelopes are confirmed with:\n%s\nand:\n%s", body, other)
 	}
 	if s.post("admin", answered); !strings.Contains(fmt.Sprint(s.ran), "debezium-full") {

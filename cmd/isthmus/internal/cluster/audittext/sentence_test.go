@@ -64,6 +64,15 @@ func TestSentences(t *testing.T) {
 		{"topic", `create mirror m of prod/t in share s: group g`, `created the mirror m of prod/t in the share s, with “group g”`},
 		{"topic", `alter mirror m: group g`, `changed the mirror m to “group g”`},
 		{"topic", `alter mirror m: group g, format "json", where ["a=1"], keep ["id"], hash []`, `changed the mirror m to “group g, format "json", where ["a=1"], keep ["id"], hash []”`},
+		{"topic", `alter mirror m: copy its source again`, `had the mirror m copy its source again`},
+		{"topic", `source topic t: alter mirror m: copy its source again`, `had the mirror m copy t again`},
+		{"topic", `alter mirror m: start at 2027-01-02T03:04:05Z`, `moved the start of the mirror m to 2 January 2027 03:04 UTC`},
+		{"topic", `source topic t: alter mirror m: start at 2027-01-02T03:04:05Z`, `moved the start of the mirror m of t to 2 January 2027 03:04 UTC`},
+		{"topic", `copy mirror m again: its source has turned compaction on`, `began to copy the mirror m again, because its source has turned compaction on`},
+		{"topic", `source topic t: copy mirror m again: its source has turned compaction on`, `began to copy the mirror m again, because t has turned compaction on`},
+		{"topic", `replace the * that covers a hash in mirror m: group g`, `replaced the * above a hash in the mirror m, which now has “group g”`},
+		{"topic", `source topic t: replace the * that covers a hash in mirror m: group g`, `replaced the * above a hash in the mirror m of t, which now has “group g”`},
+		{"topic", `derive schema 7 for mirror m`, `derived the schema 7 for the filter of the mirror m`},
 		{"topic", `stop mirror m: gone`, `stopped the mirror m: “gone”`},
 		{"topic", `source topic t: create mirror m of t in share s: group g`, `let records leave t: created the mirror m of t in the share s, with “group g”`},
 		{"topic", `source topic t: alter mirror m: group g`, `changed the mirror m of t to “group g”`},
@@ -196,7 +205,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 101
+	const known = 106
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {

@@ -114,6 +114,9 @@ func Explain(ctx context.Context, c *client.Client, losses ...*Loss) (texts []st
 			return nil, err
 		}
 		_, copies := mirrortext.Around(mirrors, l.name)
+		if l.ms < 0 && l.bytes < 0 { // compaction alone takes nothing from a stopped mirror
+			copies = following(copies, l.name)
+		}
 		if len(copies) > 0 && !l.table && !l.alone {
 			text += fmt.Sprintf(". Its mirrors lose them too (%s, such as %s)", words.CountOf(int64(len(copies)), "mirror"), copies[0].Topic)
 		}
@@ -126,6 +129,17 @@ func Explain(ctx context.Context, c *client.Client, losses ...*Loss) (texts []st
 		texts = append(texts, fmt.Sprintf("the records that %s would delete were not counted", words.CountOf(int64(more), "further change")))
 	}
 	return texts, nil
+}
+
+// following returns the mirrors that get a topic's records, directly or through each other. In copies, each comes after its source.
+func following(copies []mirrortext.Mirror, name string) (reached []mirrortext.Mirror) {
+	sources := map[string]bool{name: true}
+	for _, m := range copies {
+		if m.State == mirrortext.Following && sources[m.Source] {
+			sources[m.Topic], reached = true, append(reached, m)
+		}
+	}
+	return reached
 }
 
 func (l *Loss) explain(ctx context.Context, c *client.Client) (string, error) {

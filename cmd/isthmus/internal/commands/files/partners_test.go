@@ -128,13 +128,13 @@ func TestANewPartnerGetsOneLineForAllRoles(t *testing.T) {
 	c.says("apply"+c.with(both), "nothing to change", "the invitation code of acme no longer works")
 }
 
-func TestAMirrorWithoutHistoryIsNotMadeAgain(t *testing.T) {
+func TestAWiderFilterAltersThePartnersMirror(t *testing.T) {
 	t.Parallel()
 	c := startShop(t)
 	c.settles(c.with(acme("30d", filtered)))
 	wider := strings.Replace(filtered, "total]", "total, email]", 1)
-	c.exits(3, "diff -o json"+c.with(acme("30d", wider)), "create the mirror again")
-	c.exits(3, "diff -o json"+c.with(acme("30d", strings.Replace(wider, "}", ", start: end}", 1))), "!create the mirror again", "applies from now on")
+	c.exits(3, "diff"+c.with(acme("30d", wider)), "~ alter partner topic acme/orders", "filter.keep: [id, total] -> [id, total, email]", "!delete")
+	c.settles("--widen-filters" + c.with(acme("30d", wider)))
 }
 
 func TestAPartnersChangesNeedFlags(t *testing.T) {
@@ -147,10 +147,9 @@ func TestAPartnersChangesNeedFlags(t *testing.T) {
 	before := c.says("export --partners=false")
 
 	narrower, wider := lab("never", strings.Replace(filtered, "id, total", "id", 1)), lab("never", strings.Replace(filtered, "total", "total, email", 1))
-	c.as("viewer").exits(3, "diff"+c.with(narrower), "(DELETES RECORDS)", "filter.keep: [id, total] -> [id]")
+	c.as("viewer").exits(3, "diff"+c.with(narrower), "!(DELETES RECORDS)", "filter.keep: [id, total] -> [id]")
 	c.as("viewer").exits(3, "diff"+c.with(wider), "WIDENS THE FILTER")
 	c.as("viewer").exits(1, "apply"+c.with(wider), "own for share default")
-	c.exits(1, "apply --widen-filters"+c.with(narrower), "--delete-records", "nothing was changed")
 	c.exits(1, "apply --delete-records"+c.with(wider), "--widen-filters", "nothing was changed")
 	c.exits(1, "apply --delete-records"+c.with(lab("never", "{name: orders}")), "--widen-filters")
 	c.exits(3, "diff"+c.with(lab("never", filtered, "{name: refunds}")), "group lab gains: read the topic refunds", "!filter", "!at the bucket")
@@ -159,7 +158,7 @@ func TestAPartnersChangesNeedFlags(t *testing.T) {
 		t.Errorf("before:\n%s\nafter:\n%s", before, after)
 	}
 	c.settles("--widen-filters" + c.with(wider))
-	c.settles("--delete-records" + c.with(narrower))
+	c.settles(c.with(narrower))
 	c.says("export --partners=false", "keep: [id]\n")
 	c.settles("--prune --delete-records"+c.with(), "- delete partner topic lab/orders")
 	c.says("export --partners=false", "!orders-for-lab")

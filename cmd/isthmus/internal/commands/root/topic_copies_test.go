@@ -176,13 +176,13 @@ func TestCopiesOfTrimmedRecords(t *testing.T) {
 	m.copies("other", []string{"deleted other: maybe"}, []string{"deleted other2: maybe"})
 }
 
-func TestTurningCompactionOnWarnsOfTheMirrorsThatStop(t *testing.T) {
+func TestTurningCompactionOnSaysWhatMirrorsDo(t *testing.T) {
 	t.Parallel()
 	m := startMirroredOrders(t, "cleanup.policy=delete")
 	m.mirror("once", "whole", "--where @key=1")
 	m.run("mirror alter once --remove-filter --yes")
 	m.mirror("unreached", "stopped", "--where @key=1")
-	if said := m.run("topic alter orders --config retention.ms=1d"); strings.Contains(said, "for good") {
+	if said := m.run("topic alter orders --config retention.ms=1d"); strings.Contains(said, "copied again") {
 		t.Error(said)
 	}
 	file := filepath.Join(t.TempDir(), "cluster.yaml")
@@ -192,19 +192,19 @@ func TestTurningCompactionOnWarnsOfTheMirrorsThatStop(t *testing.T) {
 	const alter = "topic alter orders --config cleanup.policy=compact"
 	for _, line := range []string{alter, "apply --delete-records -f " + file} {
 		shown, err := onTerminal(t, "n", m.args(line))
-		if err == nil || !strings.Contains(shown, "for good: filtered, once.") || !strings.Contains(shown, "lose them too (2 mirrors, such as whole)") {
+		if err == nil || !strings.Contains(shown, "Its filtered mirrors are copied again") || !strings.Contains(shown, "lose them too (5 mirrors, such as") {
 			t.Errorf("%s: %v\n%s", line, err, shown)
 		}
 	}
 	m.run(alter)
-	m.copies("filtered", []string{"topic filtered: maybe", "no more tombstones"})
+	m.copies("filtered", []string{"topic filtered: maybe", "tombstones it has yet to copy"})
 	var mirrors []struct{ Topic, State string }
 	m.decode("mirror list", &mirrors)
 	if len(mirrors) != 8 {
 		t.Fatal(mirrors)
 	}
 	for _, x := range mirrors {
-		if (x.State == "stopped") != slices.Contains([]string{"filtered", "once", "stopped"}, x.Topic) {
+		if (x.State == "stopped") != (x.Topic == "stopped") {
 			t.Errorf("mirror %s is %s", x.Topic, x.State)
 		}
 	}
