@@ -18,10 +18,10 @@ import (
 var withoutWarning = map[string]string{
 	"it limits one request or one value": `MaxTopicPartitions MaxTopicConfigBytes MaxOffsetMetadata MaxTransactionTime MaxLosers MaxExtentBytes
 		MaxAddress MaxAgent MaxChain MaxDecisions MaxFreshness MaxGap MaxGroupName MaxIdentity MaxInt32 MaxInt64 maxAudiences maxClusterID
-		maxExternalID maxFileFaults maxFilterBytes maxLabelBytes maxLongText maxMirrorOffset maxPrefix maxPrefixes maxRegion maxResourceBytes
+		maxExternalID maxFileFaults MaxFilterBytes MaxListBytes MaxListValues maxLabelBytes maxLongText maxMirrorOffset maxPrefix maxPrefixes maxRegion maxResourceBytes
 		maxShareRoles maxTablesHash maxShortText maxSourceBytes maxTokenLife MaxInt MaxSkip maxPatternReaders`,
 	"it limits one topic or consumer group":           `MaxGroupBytes MaxShareGroupMembers MaxShareGroupTopics MaxOfSource MaxOfTopic maxOfHeaders`,
-	"only the person who adds one more is refused":    `maxOwnerFilterBytes maxWaitingRequests maxGuestUsers MaxPatterns MaxRegistries`,
+	"only the person who adds one more is refused":    `maxOwnerFilterBytes maxOwnerListBytes maxOwnerListValues maxWaitingRequests maxGuestUsers MaxPatterns MaxRegistries`,
 	"it limits owners, and an operator may exceed it": `maxTopics maxPartitions`,
 	"old entries give way":                            `MaxNodes MaxAuditEvents`,
 	"waiting makes room":                              `MaxUnanswered maxRequestsADay`,

@@ -315,13 +315,15 @@ func (s *State) epochEnds(p *partition) (ends []*mirrorpb.EpochEnd) {
 	return ends
 }
 
+const dropsKey = "its filter drops the key"
+
 // whyNoCompaction says why a mirror can't follow if its source turns compaction on, or returns "".
 func (s *State) whyNoCompaction(m *mirrorpb.Mirror, t *topicEntry) string {
 	f := m.GetSettings().GetFilter()
 	hashesKey := slices.ContainsFunc(f.GetHash(), func(part string) bool { return strings.EqualFold(part, "@key") })
 	switch {
 	case !registry.ShowsKey(f) && !hashesKey:
-		return "its filter drops the key"
+		return dropsKey
 	case s.widened(t):
 		return "it must copy its source again, and its old records would then show more than they do now"
 	}
@@ -335,8 +337,11 @@ func (s *State) checkCompaction(id topic.ID) base.Status {
 			continue
 		}
 		if why := s.whyNoCompaction(m, t); why != "" {
-			return base.Refuse(kafka.PolicyViolation, "a mirror of the topic can't be compacted, because %s: "+
-				"first run isthmus mirror alter MIRROR --history, with @key in --keep or --hash (isthmus mirror list)", why)
+			remedy := "allow that with isthmus mirror alter MIRROR --history, for each mirror whose filter was widened"
+			if why == dropsKey {
+				remedy = "add @key to the paths of its --keep or --hash, with isthmus mirror alter MIRROR --history"
+			}
+			return base.Refuse(kafka.PolicyViolation, "a mirror of the topic can't be compacted, because %s: first %s (isthmus mirror list)", why, remedy)
 		}
 		if _, filtered := s.ancestry(m); filtered && s.LastLoginIsOlder(m.GetSettings().GetGroup()) {
 			return base.Refuse(kafka.PolicyViolation, "a filtered mirror of the topic must copy it again: first upgrade the agents that mirror to version 0.7")

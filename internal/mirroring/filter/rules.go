@@ -333,7 +333,7 @@ func (r *Rules) within(limit *Rules, conditionsTell bool) error {
 	for _, c := range limit.conditions {
 		inRange := func(own condition) bool { return own.about.equal(c.about) && own.InRangeOf(c.Condition) }
 		if !r.implies(c) && (conditionsTell || !slices.ContainsFunc(r.conditions, inRange)) { // a tighter bound tells more of a hidden field
-			return fmt.Errorf("it lacks the condition on %s", c.Field)
+			return fmt.Errorf("it lacks the condition on %s, or has a looser one", c.Field)
 		}
 	}
 	for _, c := range r.conditions {
@@ -345,10 +345,10 @@ func (r *Rules) within(limit *Rules, conditionsTell bool) error {
 		return nil
 	}
 	if path, found := r.value.Beyond(&limit.value); found {
-		return fmt.Errorf("it shows more of %s", path)
+		return fmt.Errorf("it shows more, for example of %s", path)
 	}
 	if name, found := r.headers.Beyond(&limit.headers); found {
-		return fmt.Errorf("it shows more of %s%s", headerPrefix, name)
+		return fmt.Errorf("it shows more, for example of %s%s", headerPrefix, name)
 	}
 	if _, found := r.key.Beyond(limit.key); found {
 		return errors.New("it shows more of @key")

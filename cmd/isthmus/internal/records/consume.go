@@ -241,7 +241,7 @@ func (r *reading) conclude(stopped bool) {
 	case r.search.total == 0:
 		fmt.Fprintf(r.Notes, "no records between --from and --until in %s: the offsets are %d to %d (--last 10 --output table shows the newest)\n", topics, start, end-1)
 	default:
-		fmt.Fprintf(r.Notes, "no records in this part of %s: compaction has removed them, or their transactions were aborted (--uncommitted prints those)\n", topics)
+		fmt.Fprintf(r.Notes, "no records in this part of %s: a filter has withheld them, compaction has removed them, or their transactions were aborted (--uncommitted prints those)\n", topics)
 	}
 }
 

@@ -91,6 +91,17 @@ func TestAFiltersFormatFollowsTheRecordsHere(t *testing.T) {
 	}
 }
 
+func TestAPathThatMakesAllRecordsUnreadableIsRefused(t *testing.T) {
+	t.Parallel()
+	d := filterDesk(t)
+	d.types(`{"id":1,"tenant":"a","customer":{"id":7}}`+"\nno JSON\n"+`{"id":2,"tenant":"b","customer":{"id":8}}`+"\n", "produce plain --create", 0)
+	const create = "mirror create m --share out --wait 0 --from plain --where tenant=new --keep id"
+	d.types("", create+",customer", 2, "could read none", "customer is an object")
+	d.runs(create)
+	d.types("", "mirror alter m --keep id,customer --yes", 2, "could read none", "customer is an object")
+	d.runs("mirror alter m --keep id,customer.id --yes")
+}
+
 func TestAStarThatCoversAHashBecomesAList(t *testing.T) {
 	t.Parallel()
 	d := filterDesk(t)

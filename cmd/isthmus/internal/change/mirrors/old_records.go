@@ -22,16 +22,17 @@ type OldRecords struct {
 	ShowMore bool     // they may then tell readers more than now
 	Losses   []string // the tables and mirrors that lose records for good, such as "table orders"
 
-	topic string
-	takes time.Duration
-	empty bool
+	topic   string
+	takes   time.Duration
+	empty   bool
+	widened bool
 }
 
 // PlanOldRecords decides whether a change copies a mirror's source again, and sets the consents in the change that this needs. So before it
 // sends the change, the caller must get a yes for ShowMore and for Losses. history asks to copy again in any case.
 func PlanOldRecords(s *mirrorpb.Status, change *controlpb.AlterMirror, history bool) (OldRecords, error) {
 	was, next, recopy := change.GetWas().GetFilter(), change.GetSettings().GetFilter(), s.GetRecopy()
-	old := OldRecords{topic: s.GetTopic(), empty: recopy.GetNothingPassed()}
+	old := OldRecords{topic: s.GetTopic(), empty: recopy.GetNothingPassed(), widened: recopy.GetWidened()}
 	if change.GetTrim() || (!history && proto.Equal(was, next)) {
 		return old, nil
 	}
@@ -53,7 +54,7 @@ func PlanOldRecords(s *mirrorpb.Status, change *controlpb.AlterMirror, history b
 func (old OldRecords) Sentences() []string {
 	switch {
 	case !old.Copied:
-		return []string{fmt.Sprintf("The new filter applies from now on. For the old records too, run: isthmus mirror alter %s --history", old.topic)}
+		return []string{fmt.Sprintf("The new filter applies from now on. For the old records too, run this afterwards: isthmus mirror alter %s --history", old.topic)}
 	case old.empty && len(old.Losses) == 0:
 		return []string{"No record has passed so far, so the new filter gets the old records too."}
 	}
@@ -65,7 +66,10 @@ func (old OldRecords) Sentences() []string {
 		fmt.Sprintf("The old records are copied again with the new filter, which takes %s. New records wait until then.", takes),
 		"Readers keep their offsets and what they have read, and get no deletes for keys that no longer pass.",
 	}
-	if old.ShowMore {
+	switch {
+	case old.ShowMore && old.widened:
+		all = append(all, "The filter was widened after some were copied, so the old records may then show more than they do now.")
+	case old.ShowMore:
 		all = append(all, "The old records may then show more than they do now.")
 	}
 	if len(old.Losses) > 0 {

@@ -107,6 +107,9 @@ func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *Cluster, 
 	if err := c.checkFormat(ctx, o, p.order.Flags, m, was, f); err != nil {
 		return nil, usage.Error{Err: err}
 	}
+	if err := c.checkPaths(ctx, o, p.order.Flags, m, was, f); err != nil {
+		return nil, usage.Error{Err: err}
+	}
 	if err := rules.SuitCompaction(); err != nil && c.compacts(m) {
 		return nil, usage.Error{Err: fmt.Errorf("%s: %w (as in --keep @key,id,total)", m.source(), err)}
 	}

@@ -32,7 +32,7 @@ func (p *Plan) startFor(source, name string, asked mirrors.Start, has bool) mirr
 	case has || asked.Given() || latest.IsZero() || p.next.Mirror(name).GetMirror().GetStart() >= latest.UnixMilli():
 		return asked
 	}
-	p.warn("%s gets %s from %s on, like its other topics. For all records, give the start beginning.", p.wish.Group, source, words.Minute(latest))
+	p.warn("%s gets %s from %s on, like its other topics. To give it all records instead, choose the start beginning with --mirror-start.", p.wish.Group, source, words.Minute(latest))
 	return mirrors.StartAt(latest)
 }
 

@@ -2,6 +2,7 @@ package why
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
@@ -108,11 +109,15 @@ func requested(c Check, r client.Request, tooMuch bool) Check {
 func (in *inquiry) otherTopics() (names []string) {
 	const most = 3
 	for _, g := range in.known.Grants {
-		if g.Group == in.Group && g.Access == in.Access && g.Share != in.share && g.Topic != "" && g.Topic != in.Topic && !reach.Ended(g, in.known.Now) && len(names) < most {
+		if g.Group == in.Group && g.Access == in.Access && g.Share != in.share && g.Topic != "" && g.Topic != in.Topic && !reach.Ended(g, in.known.Now) {
 			names = append(names, grants.TopicsOf(g))
 		}
 	}
-	return names
+	unlike := func(name string) bool { return !strings.HasPrefix(name, in.Topic+"-") } // a copy is called TOPIC-SHARE
+	if alike := slices.DeleteFunc(slices.Clone(names), unlike); len(alike) > 0 {
+		names = alike
+	}
+	return names[:min(len(names), most)]
 }
 
 // terms are those of the smallest grant that gives the access, as the values of a form.

@@ -137,6 +137,9 @@ records it deletes, and asks on a terminal.
 				noteRegistry(o, m, s.group)
 			}
 		}
+		if refilter.OfSource && len(needs.copied) > 0 {
+			o.Note("groups that read the source itself still get all its fields (isthmus access TOPIC lists them)")
+		}
 		if trim || len(needs.copied) > 0 {
 			mirrors.AwaitAgents(o)
 		}

@@ -78,7 +78,7 @@ func confirmChanges(ctx context.Context, o *cli.Operator, yes bool, needs consen
 	var what, trimmed, shortened []string
 	if len(needs.wider) > 0 {
 		if !yes && !o.CanAsk() {
-			return errors.New("nothing was changed: a wider filter needs a yes, also for the old records (in a script, give --yes)")
+			return errors.New("nothing was changed: a wider filter needs a yes, and so do old records that may show more (in a script, give --yes)")
 		}
 		what = append(what, "widen the filter of "+strings.Join(needs.wider, ", "))
 	}

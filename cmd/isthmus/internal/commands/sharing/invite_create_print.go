@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -48,9 +49,20 @@ func printInvited(o *cli.Operator, lineTo io.Writer, p *planner.Plan) error {
 	case len(p.Steps()) == 0:
 		fmt.Fprintf(o.Err, "✓ There is nothing to change for %s.\n", group)
 	case len(r.Mirrors) > 0 && !p.After.Invited && !r.Printed():
-		fmt.Fprintf(o.Err, "✓ %s can read %s now.\n", group, schemas.Few(r.Mirrors))
+		fmt.Fprintf(o.Err, "✓ %s can %s %s now.\n", group, verbFor(p, r.Mirrors), schemas.Few(r.Mirrors))
 	default:
 		fmt.Fprintf(o.Err, "✓ Changed %s's access.\n", group)
 	}
 	return nil
+}
+
+// verbFor says what a partner can do with its new mirrors.
+func verbFor(p *planner.Plan, names []string) string {
+	gives := func(access string) bool {
+		return slices.ContainsFunc(p.After.Topics, func(t partners.Topic) bool { return t.Grant.Access == access && slices.Contains(names, t.Grant.Topic) })
+	}
+	if gives(grants.Table) && !gives(grants.Fetch) {
+		return "query the table of"
+	}
+	return "read"
 }
