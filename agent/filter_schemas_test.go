@@ -19,7 +19,7 @@ func TestAFilterIsToldWhyItHasNoSchema(t *testing.T) {
 	var control contracttest.Source
 	control.Schemas.Store(int32(1), contracttest.Schema{Wanted: true})
 	control.Schemas.Store(int32(2), contracttest.Schema{})
-	f := filterSchemas{contract.NewCache(&control, 1<<20), map[string]*schemacopy.Values{}, wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
+	f := filterSchemas{nil, contract.NewCache(&control, 1<<20), map[string]*schemacopy.Values{}, wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
 	for _, c := range []struct {
 		kafka string
 		id    int32
