@@ -266,9 +266,12 @@ func TestTheListingsHaveOnlyTheFieldsThatPass(t *testing.T) {
 		})
 	}
 	check("total customer(hashed)", "total", "customer")
+	wider := filterOf("registry", "", "total", "customer")
+	wider.Keep = append(wider.Keep, "voucher")
+	must(t, w.op.ChangeMirror(ctx, refiltered("part", wider, false)))
+	check("total customer(hashed) voucher", "total", "customer", "voucher")
 	must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", "", "voucher", ""), true)))
-	w.copyAt("part", id, 1, 2)
-	check("voucher", "voucher")
+	check("") // until a record has passed again
 
 	copier := w.agents["hidden-export"] // it has only the role mirror
 	source, err := copier.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "hidden-source"})
@@ -279,12 +282,7 @@ func TestTheListingsHaveOnlyTheFieldsThatPass(t *testing.T) {
 // copyFirst writes a record with a schema to hidden-source, and copies it to a filtered mirror, which then has that schema.
 func (w *partners) copyFirst(mirror string, id int32) {
 	w.t.Helper()
-	w.copyAt(mirror, id, 0, 1)
-}
-
-func (w *partners) copyAt(mirror string, id int32, offset int64, version uint32) {
-	w.t.Helper()
-	span := &mirrorpb.Span{Offsets: 1, From: offset, Next: offset + 1, FromEpoch: -1, Epoch: -1, Version: version, Counts: &mirrorpb.Counts{Passed: 1}}
+	span := &mirrorpb.Span{Offsets: 1, Next: 1, FromEpoch: -1, Epoch: -1, Version: 1, Counts: &mirrorpb.Counts{Passed: 1}}
 	w.node.service.node.Peek(func(st *control.State) {
 		w.topics["hidden-source"], _ = st.TopicByName("hidden-source")
 		w.topics[mirror], _ = st.TopicByName(mirror)

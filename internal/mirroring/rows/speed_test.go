@@ -54,7 +54,7 @@ func BenchmarkSift(b *testing.B) {
 		}
 		checker := record.NewChecker(8<<20, 1)
 		config := rows.Config{Filter: orPanic(filter.New(orPanic(filter.Parse(settings)), []byte("key"), false))}
-		cache := derived.NewCache(func(context.Context, schema.Tag, *formats.Schema, *formats.Schema) (int32, error) {
+		cache := derived.NewCache(func(context.Context, filter.Derivation, *formats.Schema, *formats.Schema) (int32, error) {
 			return schema.FirstID, nil
 		}, false)
 		schemas := filter.Schemas{

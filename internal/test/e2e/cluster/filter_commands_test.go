@@ -121,7 +121,7 @@ func TestADryRunShowsRecordsBeforeAndAfter(t *testing.T) {
 	const try = "mirror create --from users --dry-run --where tenant=acme --hash @key --keep items.sku"
 	d.runs(try, "reads the format registry", `@key=1 {"tenant":"acme","email":"ada"`, `{"tenant":null,"email":null,"items":[{"sku":"tea"}]}`,
 		"it doesn't meet tenant=acme", "2 records: 1 passed, 1 failed a condition, 0 unreadable")
-	d.runs(try+" --format json --last 1", "needs the format registry", "1 record: 0 passed, 0 failed a condition, 1 unreadable")
+	d.types("", try+" --format json --last 1", 2, "choose the format registry")
 	d.runs(try+" --where Tenant=acme --keep items.name --hash @header.trace -o json", `"value_json":{"tenant":"globex"`, "warning: --keep items.name matches nothing",
 		`"unmatched":[{"in":"where","path":"Tenant"},{"in":"keep","path":"items.name"},{"in":"hash","path":"@header.trace"}]`)
 	if got := d.runs("mirror list -o json"); got != "[]\n" {

@@ -84,7 +84,7 @@ func TestAnUpgradeListsAStarThatCoversAHash(t *testing.T) {
 	}
 	d.runs("consume plain-m", `"id":"1"`)
 	d.runs("mirror create plain-m --share out --keep * --hash email --wait 0 --from plain", "keeps id; hashes email")
-	if audit := d.runs("audit", "replace the * that covers a hash in mirror plain-m"); strings.Contains(audit, "copy its source again") {
+	if audit := d.runs("audit", "replaced the * above a hash in the mirror plain-m"); strings.Contains(audit, "source again") {
 		t.Error(audit)
 	}
 }

@@ -80,7 +80,7 @@ func TestMistakesOfANewcomer(t *testing.T) {
 	shop.refuses(change+"--keep id --where tenant=acmee", "passes the filter", "--delete-records")
 	shop.refuses(change+"--keep id --where tennant=acme --account 333333333333", "has the field tennant", "--delete-records")
 	acme.gets("consume orders-for-acme", `"total":99`)
-	shop.runs(change+"--keep id,totl --delete-records", "This deletes", "To have the history copied")
+	shop.runs(change+"--keep id,totl --delete-records", "copied again", "Did you mean total?")
 
 	shop.runs(change+"--keep id --where tenant!=Globex", "lets records pass")
 	if said := shop.saysAll(change+"--keep id --where tenant!=globex --where tenant!=GLOBEX", 0); strings.Contains(said, "letter case") {
@@ -101,8 +101,9 @@ func TestASecondInvitationOfAScript(t *testing.T) {
 	shop.runs("grant list --group acme", "orders-for-acme", "refunds-for-acme")
 	shop.refuses(invite+"orders --keep id,totl", "--delete-records")
 	shop.refuses(invite+"orders --mirror", "--widen-filters")
-	shop.runs(invite+"orders --keep id", "This deletes the 2 copied records")
-	if got := acme.runs("consume orders-for-acme"); got != "" {
+	shop.runs(invite+"orders --keep id", "copied again")
+	acme.gets("consume orders-for-acme", `{"id":2}`)
+	if got := acme.runs("consume orders-for-acme"); strings.Contains(got, "total") {
 		t.Errorf("it still gets %s", got)
 	}
 	if names := shop.runs("grant list --group acme"); strings.Count(names, "orders-for-acme") != 1 || strings.Count(names, "refunds-for-acme") != 1 {

@@ -2,6 +2,7 @@ package clusterfile
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -19,7 +20,7 @@ func tidyStart(start *string) error {
 	if *start = lower(*start); *start == "" || *start == StartAtBeginning || *start == StartAtEnd {
 		return nil
 	}
-	at, err := cli.ParseTime(*start, true)
+	at, err := cli.ParseTime(strings.ToUpper(*start), true)
 	switch _, notDuration := units.ParseDuration(*start); {
 	case err != nil || notDuration == nil || at.UnixMilli() <= 0: // a duration would delete further records with each run
 		return errors.New("write beginning, end, a date such as 2026-11-24, or a time such as 2026-11-24T12:00:00Z")

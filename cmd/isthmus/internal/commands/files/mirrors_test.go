@@ -152,7 +152,7 @@ topics: [{name: orders, partitions: 2}, {name: copy, share: far, mirror: {from: 
 	c.exits(2, "apply"+with("latest"), "beginning")
 	c.says("apply"+with("End"), "mirror.start: (not set) -> end")
 	c.says("diff"+with("beginning"), "nothing to change")
-	c.says("export", "start: ") // the time of its creation
+	c.says("diff -f "+c.file("export.yaml", c.says("export", "start: ")), "nothing to change") // the time of its creation
 
 	seen := &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{Name: "carts", Partitions: []*mirrorpb.SourcePartition{{End: 5, Stable: 5}}}}}
 	c.byHand(func(ctx context.Context, o *cli.Operator) error {
