@@ -72,7 +72,9 @@ func TestAFilterThatPassesNothingIsReported(t *testing.T) {
 	d.types("no JSON\n", "produce lines --create", 0)
 	d.types("", "mirror create unread --from lines --share out --keep id --yes", 2, "no JSON, and name no schema")
 	d.types(`{"id":{"n":1}}`+"\n", "produce nested --create", 0)
-	d.runs("mirror create unread --from nested --share out --keep id --wait 1m --yes", warning, "so far: 1 couldn't be evaluated")
+	const unread = "mirror create unread --from nested --share out --keep id --wait 1m --yes"
+	d.types("", unread, 2, "id is an object")
+	d.runs(unread+" --brokers 127.0.0.1:1", warning, "so far: 1 couldn't be evaluated")
 	d.types(`{"id":2,"tenant":"Acme"}`+"\n", "produce orders", 0)
 	d.awaitsWords("mirror describe orders-for-acme", "1 passed")
 	d.lacks("", "mirror describe orders-for-acme", warning)

@@ -37,7 +37,7 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 	if err := r.Flags.checkDropped(slices.Concat(all, r.Stopped)); r.OfSource && err != nil {
 		return nil, err
 	}
-	p := &Plan{}
+	p := &Plan{order: Order{Flags: r.Flags}}
 	for i, s := range all {
 		m := existing(s, changes[i].GetSettings())
 		if err := c.mayAlter(s, m); err != nil {
