@@ -45,7 +45,7 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 		q.HidesNothing, q.Widens = true, false
 	}
 	if err := filter.CheckSize(settingsOf(r).GetFilter()); err != nil { // before the state is held, since the work grows with the filter
-		return &controlpb.ChangeMirrorResponse{Error: int32(kafka.InvalidConfig), Reason: err.Error()}, nil
+		return &controlpb.ChangeMirrorResponse{Error: int32(kafka.InvalidConfig), Reason: err.Error()}, nil //nolint:nilerr // a refusal is an answer
 	}
 	forgetFormats(cmp.Or(r.GetCreate().GetSeen(), r.GetPromote().GetSeen(), r.GetImport().GetSeen()))
 	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}

@@ -98,9 +98,10 @@ func (f *mirrorFilter) apply(v uint32, e mirrorEvent) (passed *mirrorRecord, mis
 	} else if !f.keyed && !e.deleted {
 		return nil, misfit
 	}
-	if f.key == keyShown {
+	switch f.key {
+	case keyShown:
 		out.key = e.key
-	} else if f.key == keyHashed {
+	case keyHashed:
 		mac := hmac.New(sha256.New, mirrorSecret.Key(mirrorName, 1))
 		mac.Write([]byte(e.key))
 		out.key = fmt.Sprintf("%.16x", mac.Sum(nil))
