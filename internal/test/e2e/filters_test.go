@@ -52,7 +52,7 @@ func TestI17NoSecretLeavesItsShare(t *testing.T) {
 	plant(t, c)
 
 	var said strings.Builder
-	want := map[string]struct{ rows, misfits int }{"orders": {3, 8}, "prices": {13, 8}, "avro": {1, 1}, "protobuf": {1, 2}}
+	want := map[string]struct{ rows, misfits int }{"orders": {3, 8}, "prices": {3, 8}, "avro": {1, 1}, "protobuf": {1, 2}}
 	for topic := range want {
 		said.WriteString(c.isthmus("mirror", "create", "acme-"+topic, "--from", topic, "--share", "for-acme", "--bucket", "file://"+filepath.Join(dir, "partner"),
 			"--group", "export", "--jobs-group", "maintenance", "--yes", "--wait", "0s",
