@@ -50,6 +50,7 @@ func TestOneFormOpensAPartOfATopic(t *testing.T) {
 	must(t, err)
 	defer producer.Close()
 	must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(private)}).FirstErr())
+	c.sh(`echo '{"id":1,"tenant":"other"}' | isthmus produce orders --schema latest --brokers ` + kafka) // a filter must be able to read a record
 
 	b := openTab(t, browser, c.console(t, "operator"))
 	b.open("/do/grant")

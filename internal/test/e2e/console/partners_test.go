@@ -43,7 +43,7 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	value[bool](b, `document.querySelector("input[name=keep]:not([type])").value = "id, total", true`)
 	b.click("form.change", "Preview the change")
 	b.shows("#plan .removed", "id, total, email")
-	b.shows("#plan", "This deletes the 1 copied record, which may show more than the new filter", "how far acme has read", "Kept: id, total")
+	b.shows("#plan", "The old records are copied again with the new filter", "Readers keep their offsets", "Kept: id, total")
 	if value[bool](b, `document.querySelector("#plan button[name=sure]").dispatchEvent(new MouseEvent("click", {detail: 2, bubbles: true, cancelable: true}))`) {
 		t.Error("the second click of a double click sends the form")
 	}
@@ -53,7 +53,7 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	b.shows("main", "Done", "Changed acme's access")
 	b.inspect("a filter is changed")
 	sh(t, p.as("shop"), `echo '{"id":3,"tenant":"acme","total":7,"email":"ada@example.com"}' | isthmus produce orders`)
-	reads("orders-for-acme", `{"id":3,"total":7}`)
+	reads("orders-for-acme", `{"id":1,"total":30}`+"\n"+`{"id":3,"total":7}`)
 
 	b.click("main", "Continue")
 	b.click(rowOf("acme"), "Add a topic")
@@ -96,7 +96,7 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	if topics := sh(t, p.as("shop"), "isthmus topic list"); strings.Contains(topics, "refunds-for-acme") || !strings.Contains(topics, "orders-for-acme") {
 		t.Errorf("the topics are:\n%s", topics)
 	}
-	reads("orders-for-acme", `{"id":3,"total":7}`)
+	reads("orders-for-acme", `{"id":1,"total":30}`+"\n"+`{"id":3,"total":7}`)
 }
 
 // TestTheConsoleEndsAccessWithoutCloudCredentials: a role to read needn't be closed, and only a revocation of the group asks for that.
