@@ -345,10 +345,10 @@ func (r *Rules) within(limit *Rules, conditionsTell bool) error {
 		return nil
 	}
 	if path, found := r.value.Beyond(&limit.value); found {
-		return fmt.Errorf("it shows more, for example of %s", path)
+		return fmt.Errorf("it shows more of %s, and perhaps of other fields", path)
 	}
 	if name, found := r.headers.Beyond(&limit.headers); found {
-		return fmt.Errorf("it shows more, for example of %s%s", headerPrefix, name)
+		return fmt.Errorf("it shows more of %s%s", headerPrefix, name)
 	}
 	if _, found := r.key.Beyond(limit.key); found {
 		return errors.New("it shows more of @key")
