@@ -65,21 +65,27 @@ func (f filterSchemas) register(ctx context.Context, m *mirrorpb.Mirror, d filte
 		}
 	}
 	id, err = f.control.DeriveSchema(ctx, &controlpb.DeriveSchemaRequest{TopicId: m.GetTopicId(), From: origin, Bundle: derived.Bundle()})
+	if err != nil {
+		return 0, f.refusal(m, d.OfHeader(), err)
+	}
+	return id, nil
+}
+
+// refusal returns what a mirror's owners may learn of why its schema wasn't registered.
+func (f filterSchemas) refusal(m *mirrorpb.Mirror, ofHeader bool, err error) error {
 	switch code := schema.CodeOf(err); {
-	case err == nil:
-		return id, nil
 	case code == schema.Unsupported, errors.Is(err, client.ErrOlder):
-		return 0, errors.New("a schema without the dropped fields " + base.NeedsUpgrade)
-	case code == schema.Conflict && d.OfHeader():
-		return 0, filter.ErrHeaderSchemas
+		return errors.New("a schema without the dropped fields " + base.NeedsUpgrade)
+	case code == schema.Conflict && ofHeader:
+		return filter.ErrHeaderSchemas
 	case code == schema.NotPermitted: // the refusal would tell how much of its budget the group uses
 		f.log.Warn(m.GetSource().GetTopic(), "cannot register a schema for a mirror", "topic", m.GetSource().GetTopic(), "error", err)
-		return 0, errors.New("the mirror has too many schemas, or its group has used up its --schema-bytes. The agent's log says which")
+		return errors.New("the mirror has too many schemas, or its group has used up its --schema-bytes. The agent's log says which")
 	case code != 0:
-		return 0, err
+		return err
 	}
 	f.log.Warn(m.GetSource().GetTopic(), "cannot register a schema for a mirror", "topic", m.GetSource().GetTopic(), "error", err)
-	return 0, errors.New("the control plane doesn't register the mirror's schema, and the agent's log says why")
+	return errors.New("the control plane doesn't register the mirror's schema, and the agent's log says why")
 }
 
 func (f filterSchemas) outsideOf(from *mirrorpb.Source) (*schemacopy.Values, error) {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/agent/internal/schemacopy"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/contract"
@@ -36,6 +38,18 @@ func TestAFilterIsToldWhyItHasNoSchema(t *testing.T) {
 		s, err := f.find(t.Context(), &mirrorpb.Source{Kafka: c.kafka, Topic: "orders"}, schema.Tag{ID: c.id}, time.Now())
 		if s != nil || !strings.Contains(fmt.Sprint(err), c.want) || strings.Contains(fmt.Sprint(err), "is away") {
 			t.Errorf("%+v: got %v, %v", c, s, err)
+		}
+	}
+}
+
+func TestOnlyARefusedSchemaForAHeaderWithholdsRecords(t *testing.T) {
+	f := filterSchemas{log: wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
+	for _, code := range []schema.Code{schema.Conflict, schema.NotPermitted, schema.Unsupported} {
+		for _, ofHeader := range []bool{true, false} {
+			err := f.refusal(&mirrorpb.Mirror{}, ofHeader, schema.Errorf(code, "refused"))
+			if err == nil || errors.Is(err, filter.ErrHeaderSchemas) != (ofHeader && code == schema.Conflict) {
+				t.Errorf("code %d, for a header %t: got %v", code, ofHeader, err)
+			}
 		}
 	}
 }

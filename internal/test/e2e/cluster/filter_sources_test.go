@@ -141,12 +141,15 @@ func TestAFieldLeavesAllMirrorsOfATopic(t *testing.T) {
 	d.types("", "mirror alter --from users --drop phnoe", 2, "phnoe")
 	d.types("", "mirror alter --from user --drop phone", 1, "no mirror of user")
 	d.types("", "mirror alter a --from users --drop phone", 2, "either")
-	d.runs("mirror alter --from users --drop phone --yes", "altered mirror a", "mirror b needs no change", "altered mirror c")
+	d.runs("mirror alter --from users --drop phone --yes", "altered mirror a", "mirror b needs no change", "altered mirror c", "read the source itself")
 	for _, name := range []string{"a", "b", "c"} {
 		if d.awaitsWords("consume "+name, `"id":1`); strings.Contains(d.runs("consume "+name), "555") {
 			t.Errorf("%s has the phone", name)
 		}
 	}
+	d.runs("mirror alter b --where id=2 --yes")
+	d.runs("mirror describe b --wait 1m")
+	d.runs("consume b", "a filter has withheld them")
 }
 
 func TestAConditionTakesALongListFromAFile(t *testing.T) {

@@ -39,8 +39,8 @@ func TestANarrowerFilterReachesOldRecordsTablesAndMirrors(t *testing.T) {
 	})
 
 	shop.runs("mirror alter orders-for-acme --keep id,total --yes", "applies from now on")
-	shop.types("", "mirror alter orders-for-acme --keep total", 1, "old records may then show more", "--yes")
-	shop.types("", "topic alter orders --config cleanup.policy=compact --yes", 1, "drops the key")
+	shop.types("", "mirror alter orders-for-acme --keep total", 1, "was widened after some were copied", "old records may then show more", "--yes")
+	shop.types("", "topic alter orders --config cleanup.policy=compact --yes", 1, "drops the key", "add @key to the paths")
 	shop.runs("mirror alter orders-for-acme --history --yes")
 	acme.gets("consume orders-for-acme", `{"id":1,"total":30}`)
 }
