@@ -20,7 +20,7 @@ type Case struct {
 // cases returns all cases in the order in which they run.
 func cases() []Case {
 	var all []Case
-	for _, family := range [][]Case{headlineCases(), produceCases(), fetchCases(), defaultsCases(), loginCases(), farReadCases(), farCallCases(), idleCases(), latencyCases(), waitsCases(), replayCases(), callsCases(), disklessCases(), keysCases(), tablesCases(), schemasCases(), mirrorCases(), sequencerCases(), rebalanceCases(), apartCases(), growCases(), throttleCases()} {
+	for _, family := range [][]Case{headlineCases(), produceCases(), fetchCases(), defaultsCases(), loginCases(), farReadCases(), farCallCases(), idleCases(), latencyCases(), waitsCases(), replayCases(), callsCases(), disklessCases(), keysCases(), tablesCases(), schemasCases(), mirrorCases(), sequencerCases(), rebalanceCases(), apartCases(), growCases(), throttleCases(), ratioCases()} {
 		all = append(all, family...)
 	}
 	return all
@@ -41,5 +41,5 @@ func headlineCases() []Case {
 
 // once reports whether one round of a case is enough. These cases take long, and compare results within one run.
 func once(name string) bool {
-	return name != "defaults-java-partition" && slices.ContainsFunc([]string{"calls-", "defaults-", "far-", "diskless-", "keys-", "tables-", "schemas-", "mirror-", "idle", "waits-", "replay-", "sequencer", "rebalance", "apart", "grow-", "throttle"}, func(family string) bool { return strings.HasPrefix(name, family) })
+	return name != "defaults-java-partition" && slices.ContainsFunc([]string{"calls-", "defaults-", "far-", "diskless-", "keys-", "tables-", "schemas-", "mirror-", "idle", "waits-", "replay-", "sequencer", "rebalance", "apart", "grow-", "throttle", "ratio-"}, func(family string) bool { return strings.HasPrefix(name, family) })
 }
