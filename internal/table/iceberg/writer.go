@@ -114,8 +114,11 @@ func (w *Writer) fileFor(day int32) *fileWriter {
 }
 
 func (w *Writer) store(ctx context.Context, i int) error {
-	file, err := w.open[i].store(ctx, w.place)
+	file, body, err := w.open[i].finish()
 	if err != nil {
+		return err
+	}
+	if file.Name, err = w.place.putChecked(ctx, "data/"+w.place.NewID(), ".parquet", body); err != nil {
 		return err
 	}
 	w.open, w.stored = slices.Delete(w.open, i, i+1), append(w.stored, file)

@@ -142,7 +142,7 @@ var tableMutants = []Mutant{
 	},
 	{
 		Name: "store a file without the rows that waited for it", Breaks: "I13: a table has each committed record",
-		File: "internal/table/iceberg/datafile.go", In: "(*fileWriter).store", Seeds: 100,
+		File: "internal/table/iceberg/filewriter.go", In: "(*fileWriter).finish", Seeds: 100,
 		Old: "_, err := w.writer.WriteRows(w.waiting)",
 		New: "if $on { w.waiting = nil }; _, err := w.writer.WriteRows(w.waiting)",
 	},
