@@ -147,6 +147,16 @@ func (s *Schema) Message(payload []byte) (protoreflect.MessageDescriptor, []byte
 	return nil, nil, fmt.Errorf("a schema of type %s has no messages", s.kind)
 }
 
+// Read checks a payload in Protobuf, and opens its message.
+func (s *Schema) Read(r *protobuf.Reader, payload []byte) (protobuf.Message, error) {
+	p, ok := s.parsed.(*protobuf.Schema)
+	if !ok {
+		return protobuf.Message{}, fmt.Errorf("a schema of type %s has no messages", s.kind)
+	}
+	m, err := p.Read(r, payload)
+	return m, bounded.At("", err)
+}
+
 // Doubtful reports whether a payload's writer may have meant another Protobuf message than Message returns.
 func (s *Schema) Doubtful(payload []byte) bool {
 	p, ok := s.parsed.(*protobuf.Schema)

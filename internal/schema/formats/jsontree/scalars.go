@@ -33,6 +33,9 @@ func Split(number string) (digits string, exponent int) {
 
 // NormalNumber returns one spelling for all equal numbers.
 func NormalNumber(number string) string {
+	if len(number) <= 20 && number != "-0" && strings.IndexFunc(number, func(c rune) bool { return c == '.' || c > '9' }) < 0 {
+		return number
+	}
 	digits, exponent := Split(number)
 	if exponent < -20 || exponent > 20 {
 		return digits + "e" + strconv.Itoa(exponent)

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 )
@@ -166,9 +167,15 @@ func Comma(b []byte) []byte {
 func AppendKey(b []byte, key string) []byte { return append(AppendString(Comma(b), key), ':') }
 
 // AppendString appends a string with the fewest escapes.
-func AppendString(b []byte, s string) []byte {
-	b = append(b, '"')
-	for _, c := range []byte(strings.ToValidUTF8(s, "\ufffd")) {
+func AppendString[T string | []byte](b []byte, s T) []byte {
+	plain := 0
+	for plain < len(s) && s[plain]-' ' < utf8.RuneSelf-' ' && s[plain] != '"' && s[plain] != '\\' {
+		plain++
+	}
+	if b = append(append(b, '"'), s[:plain]...); plain == len(s) {
+		return append(b, '"')
+	}
+	for _, c := range []byte(strings.ToValidUTF8(string(s[plain:]), "\ufffd")) {
 		if c >= ' ' && c != '"' && c != '\\' {
 			b = append(b, c)
 		} else if i := strings.IndexByte("\"\\\n\r\t", c); i >= 0 {

@@ -81,13 +81,14 @@ func (s *Schema) Check(payload []byte) error {
 	return new(walker).message(s.planOf(m), body, 0)
 }
 
-// plan has what checking and filters need of a message.
+// plan has what checking, reading and filters need of a message.
 type plan struct {
 	of       protoreflect.MessageDescriptor
 	index    int // in a field.Layout
 	notation notation
 	numbers  []protowire.Number // rising
 	slots    []slot
+	declared []*slot // in the order of the descriptor
 	required []string
 
 	nested    []protoreflect.MessageDescriptor // without the entries of maps
@@ -101,10 +102,15 @@ type slot struct {
 	index      int // in a field.Layout
 	place      int // equal for the fields of a oneof, and for no others
 	name       string
+	number     protowire.Number
+	kind       protoreflect.Kind
 	wire       protowire.Type
 	text, list bool
-	required   int // the place in plan.required, or -1
-	rivals     int // the fields of its oneof, which a decoder clears one by one
+	isMap      bool
+	presence   bool   // readers can tell its zero from its absence
+	absent     []byte // its default as it would be written. nil is the zero of every type
+	required   int    // the place in plan.required, or -1
+	rivals     int    // the fields of its oneof, which a decoder clears one by one
 	message    *plan
 }
 
@@ -123,7 +129,10 @@ func (ps plans) of(m protoreflect.MessageDescriptor) *plan {
 	for _, number := range p.numbers {
 		f := m.Fields().ByNumber(number)
 		s := slot{name: string(f.Name()), wire: wireType(f.Kind()), list: f.IsList(), required: -1, message: ps.of(f.Message())}
-		s.of, s.place = f, f.Index()
+		s.of, s.place, s.number, s.kind, s.isMap, s.presence = f, f.Index(), number, f.Kind(), f.IsMap(), f.HasPresence()
+		if !s.list && (f.HasDefault() || s.kind == protoreflect.EnumKind) {
+			s.absent = s.appendScalar(nil, f.Default())
+		}
 		s.text = f.Kind() == protoreflect.StringKind && f.Syntax() != protoreflect.Proto2
 		if f.Cardinality() == protoreflect.Required {
 			s.required, p.required = len(p.required), append(p.required, s.name)
@@ -132,6 +141,10 @@ func (ps plans) of(m protoreflect.MessageDescriptor) *plan {
 			s.rivals, s.place = oneof.Fields().Len(), oneof.Fields().Get(0).Index()
 		}
 		p.slots = append(p.slots, s)
+	}
+	p.declared = make([]*slot, len(p.slots))
+	for i := range p.slots {
+		p.declared[p.slots[i].of.Index()] = &p.slots[i]
 	}
 	return p
 }

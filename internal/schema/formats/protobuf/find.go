@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"unicode/utf8"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
 )
 
@@ -76,11 +75,7 @@ func (it item) find(path field.Path) (field.Value, error) {
 	case len(path) > 0:
 		return field.Value{}, nil
 	case s.of.Kind() != protoreflect.StringKind:
-		printed, err := new(writer).field(nil, s.of, it.scalar())
-		if err != nil {
-			return field.Value{}, err
-		}
-		return jsontree.Field(printed), nil
+		return jsontree.Field(it.appendJSON(nil)), nil
 	case !utf8.Valid(it.value):
 		it.value = bytes.ToValidUTF8(it.value, []byte("\ufffd"))
 	}
@@ -93,18 +88,17 @@ func (p *plan) findAsPrinted(body []byte, path field.Path) (field.Value, error) 
 		return p.find(body, path)
 	case p.notation == asWrapped, p.isCollection():
 		return p.findIn(body, &p.slots[0], path)
-	case isStruct(p.of):
+	case p.notation == asJSON:
 		for it := range p.items(body) {
 			if it.slot.text || it.slot.message != nil {
 				return it.find(path)
 			}
 		}
 	}
-	m := dynamicpb.NewMessage(p.of) // what is left has at most three fields, none of them a message
-	if err := proto.Unmarshal(body, m); err != nil {
-		return field.Value{}, err
-	}
-	switch printed, err := new(writer).message(nil, m); {
+	w := writers.Get().(*writer)
+	defer writers.Put(w)
+	w.work = bounded.Work{}
+	switch printed, err := w.message(nil, w.reader.begin(p, body)); { // what is left has no message in it
 	case err != nil:
 		return field.Value{}, err
 	case printed[0] == '{':
@@ -116,4 +110,4 @@ func (p *plan) findAsPrinted(body []byte, path field.Path) (field.Value, error) 
 }
 
 // isCollection reports whether a message is printed as its only field, a map or a list.
-func (p *plan) isCollection() bool { return p.notation == asGoogle && len(p.slots) == 1 }
+func (p *plan) isCollection() bool { return p.notation == asJSON && len(p.slots) == 1 }

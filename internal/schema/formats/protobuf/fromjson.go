@@ -1,6 +1,7 @@
 package protobuf
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -8,33 +9,94 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/dynamicpb"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
 )
 
+// encodings has what FromJSON needs of a schema beyond its plans.
+type encodings struct {
+	messages map[protoreflect.FullName]protoreflect.MessageDescriptor
+	fields   []encoding // by the index of the slot
+}
+
+type encoding struct {
+	rank             uint64 // fields are written by their numbers, and oneofs last, as Go's library does
+	packed           bool
+	precision, scale int // of a decimal; -1: it is not declared
+}
+
+func (s *Schema) newEncodings() *encodings {
+	all := &encodings{messages: s.byName(), fields: make([]encoding, s.slots)}
+	for _, p := range s.plans {
+		for _, f := range p.declared {
+			e := encoding{rank: uint64(f.number), packed: f.of.IsPacked()}
+			if oneofOf(f.of) != "" {
+				e.rank = uint64(protowire.MaxValidNumber) + 1 + uint64(f.of.ContainingOneof().Index())
+			}
+			if f.message != nil && f.message.notation == asDecimal {
+				_, params := s.meta(f.of)
+				e.precision, e.scale = declaredDigits(params["precision"]), declaredDigits(params["scale"])
+			}
+			all.fields[f.index] = e
+		}
+	}
+	return all
+}
+
+func declaredDigits(text string) int {
+	if n, err := strconv.Atoi(text); err == nil && 0 <= n && n <= jsontree.MaxDigits {
+		return n
+	}
+	return -1
+}
+
+// encoder writes the members of JSON as it meets them, and sorts them afterwards if they were not in order.
+type encoder struct {
+	output
+	*encodings
+	parts []part  // of all open messages and maps
+	given []*slot // for each open message, one for each place
+	spare []byte
+}
+
+// part is where a field or an entry of a map is in the output. rank and then key give its place.
+type part struct {
+	rank       uint64
+	key        string
+	start, end int
+}
+
+var encoders = sync.Pool{New: func() any { return new(encoder) }}
+
 // FromJSON encodes what ToJSON returns, and also Protobuf's own JSON with names in camel case and numbers in strings.
 func (s *Schema) FromJSON(v jsontree.Value) ([]byte, error) {
-	if s.file.Messages().Len() == 0 {
+	if s.first == nil {
 		return nil, errors.New("the schema has no message")
 	}
-	d := s.file.Messages().Get(0)
+	e := encoders.Get().(*encoder)
+	defer encoders.Put(e)
+	e.encodings, e.parts, e.given = s.encodings(), e.parts[:0], e.given[:0]
+	d := s.first.of
 	if name := v.Get(typeKey); name != nil {
-		if d = s.byName()[protoreflect.FullName(name.Str())]; d == nil {
+		if d = e.messages[protoreflect.FullName(name.Str())]; d == nil {
 			return nil, bounded.At(typeKey, name.Want("the full name of a message of the schema"))
 		}
 	}
-	m := dynamicpb.NewMessage(d)
-	if err := s.setFields(m, v); err != nil {
+	if e.out = append(e.out[:0], 0); d != s.first.of {
+		e.out = indexesOf(d)
+	}
+	if err := e.members(s.planOf(d), v); err != nil {
 		return nil, err
 	}
-	return proto.MarshalOptions{Deterministic: true, AllowPartial: true}.MarshalAppend(indexesOf(d), m)
+	return bytes.Clone(e.out), nil
 }
 
 func indexesOf(d protoreflect.Descriptor) []byte {
@@ -52,161 +114,293 @@ func indexesOf(d protoreflect.Descriptor) []byte {
 	return b
 }
 
-func (s *Schema) setFields(m protoreflect.Message, v jsontree.Value) (err error) {
+// members writes the content of a message that is given by its fields.
+func (e *encoder) members(p *plan, v jsontree.Value) (err error) {
 	if v.Kind() != jsontree.Object {
 		return v.Want("an object")
 	}
-	d, given := m.Descriptor(), map[protoreflect.Descriptor]bool{}
-	for _, member := range v.All() {
-		f := d.Fields().ByName(protoreflect.Name(member.Key()))
-		if f == nil {
-			f = d.Fields().ByJSONName(member.Key())
-		}
-		switch {
-		case member.Key() == typeKey && member.Str() == string(d.FullName()):
-		case f == nil:
-			err = fmt.Errorf("%s has no such field", d.FullName())
-		case member.Kind() == jsontree.Null && describe(f) != "google.protobuf.Value":
-		case given[f]:
+	parts, places := len(e.parts), len(e.given)
+	e.given = append(e.given, make([]*slot, len(p.slots))...)
+	for i, member := range v.All() {
+		switch s := p.member(i, member.Key()); {
+		case member.Key() == typeKey && member.Str() == string(p.of.FullName()):
+		case s == nil:
+			err = fmt.Errorf("%s has no such field", p.of.FullName())
+		case member.Kind() == jsontree.Null && describe(s.of) != "google.protobuf.Value":
+		case e.given[places+s.place] == s:
 			err = errors.New("it is given twice")
-		case oneofOf(f) != "" && given[f.ContainingOneof()]:
-			err = fmt.Errorf("another field of the oneof %s is given too", oneofOf(f))
+		case e.given[places+s.place] != nil:
+			err = fmt.Errorf("another field of the oneof %s is given too", oneofOf(s.of))
 		default:
-			given[f], given[f.ContainingOneof()] = true, true
-			err = s.setField(m, f, member)
+			start := len(e.out)
+			e.given[places+s.place] = s
+			err = e.field(s, member)
+			e.parts = append(e.parts, part{rank: e.fields[s.index].rank, start: start, end: len(e.out)})
 		}
 		if err != nil {
 			return bounded.At(member.Key(), err)
 		}
 	}
+	e.given = e.given[:places]
+	e.sort(parts)
 	return nil
 }
 
-func (s *Schema) setField(m protoreflect.Message, f protoreflect.FieldDescriptor, v jsontree.Value) error {
+// member returns the field for the member of an object at a position, or nil. Most objects have their members in the schema's order.
+func (p *plan) member(position int, name string) *slot {
+	if position < len(p.declared) && p.declared[position].name == name {
+		return p.declared[position]
+	}
+	if s := p.named(name); s != nil {
+		return s
+	}
+	if f := p.of.Fields().ByJSONName(name); f != nil {
+		return p.declared[f.Index()]
+	}
+	return nil
+}
+
+// sort puts the parts from a position on in order, and forgets them. Of those with one key, the last counts.
+func (e *encoder) sort(from int) {
+	compare := func(a, b part) int { return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.key, b.key)) }
+	parts, rising := e.parts[from:], 1
+	for rising < len(parts) && compare(parts[rising-1], parts[rising]) < 0 {
+		rising++
+	}
+	if e.parts = e.parts[:from]; rising >= len(parts) {
+		return
+	}
+	start := parts[0].start
+	e.out, e.spare = e.out[:start], append(e.spare[:0], e.out[start:]...)
+	slices.SortFunc(parts, func(a, b part) int { return cmp.Or(compare(a, b), a.start-b.start) })
+	for i, p := range parts {
+		if i+1 == len(parts) || compare(p, parts[i+1]) != 0 {
+			e.out = append(e.out, e.spare[p.start-start:p.end-start]...)
+		}
+	}
+}
+
+func (e *encoder) field(s *slot, v jsontree.Value) error {
 	switch {
-	case f.IsMap() && v.Kind() != jsontree.Object:
+	case s.isMap && v.Kind() != jsontree.Object:
 		return v.Want("an object")
-	case f.IsList() && v.Kind() != jsontree.Array:
+	case s.list && v.Kind() != jsontree.Array:
 		return v.Want("an array")
-	case f.IsMap():
-		for _, entry := range v.All() {
-			key, err := s.value(f.MapKey(), jsontree.Text(entry.Key()))
-			if err != nil {
-				return err
-			}
-			value, err := s.value(f.MapValue(), entry)
-			if err != nil {
-				return bounded.At(entry.Key(), err)
-			}
-			m.Mutable(f).Map().Set(protoreflect.ValueOf(key).MapKey(), protoreflect.ValueOf(value))
-		}
-	case f.IsList():
-		for i, item := range v.All() {
-			value, err := s.value(f, item)
-			if err != nil {
-				return bounded.AtIndex(i, err)
-			}
-			m.Mutable(f).List().Append(protoreflect.ValueOf(value))
-		}
-	default:
-		value, err := s.value(f, v)
+	case s.isMap:
+		return e.entries(s, v)
+	case s.list:
+		return e.items(s, v)
+	case s.message != nil:
+		return e.value(s, v)
+	}
+	value, err := s.parse(v)
+	if err == nil {
+		e.single(s, value)
+	}
+	return err
+}
+
+// single writes a field that is no message, unless readers take its absence for this value.
+func (e *encoder) single(s *slot, value protoreflect.Value) {
+	if it := e.item(s, value); s.presence || !it.isZero() {
+		e.write(it)
+	}
+}
+
+// item is valid until the next call.
+func (e *encoder) item(s *slot, value protoreflect.Value) item {
+	e.spare = s.appendScalar(e.spare[:0], value)
+	return item{s, s.wire, e.spare}
+}
+
+func (e *encoder) entries(s *slot, v jsontree.Value) error {
+	parts, keys, values := len(e.parts), s.message.declared[0], s.message.declared[1]
+	for _, entry := range v.All() {
+		key, err := keys.parse(jsontree.Text(entry.Key()))
 		if err != nil {
 			return err
 		}
-		m.Set(f, protoreflect.ValueOf(value))
+		p := part{start: len(e.out)}
+		switch keys.kind {
+		case protoreflect.StringKind:
+			p.key = key.String()
+		case protoreflect.BoolKind:
+			p.rank = protowire.EncodeBool(key.Bool())
+		case protoreflect.Uint32Kind, protoreflect.Fixed32Kind, protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+			p.rank = key.Uint()
+		default:
+			p.rank = uint64(key.Int()) + 1<<63 // negative numbers first
+		}
+		content := e.begin(s)
+		e.write(e.item(keys, key))
+		if err := e.value(values, entry); err != nil {
+			return bounded.At(entry.Key(), err)
+		}
+		e.end(s, content)
+		p.end = len(e.out)
+		e.parts = append(e.parts, p)
+	}
+	e.sort(parts)
+	return nil
+}
+
+func (e *encoder) items(s *slot, v jsontree.Value) error {
+	if !e.fields[s.index].packed {
+		for i, one := range v.All() {
+			if err := e.value(s, one); err != nil {
+				return bounded.AtIndex(i, err)
+			}
+		}
+		return nil
+	}
+	e.spare = e.spare[:0]
+	for i, one := range v.All() {
+		value, err := s.parse(one)
+		if err != nil {
+			return bounded.AtIndex(i, err)
+		}
+		e.spare = s.appendScalar(e.spare, value)
+	}
+	if v.Len() > 0 {
+		e.write(item{s, protowire.BytesType, e.spare})
 	}
 	return nil
 }
 
-func (s *Schema) value(f protoreflect.FieldDescriptor, v jsontree.Value) (any, error) {
-	switch f.Kind() {
-	case protoreflect.BoolKind:
-		if v.Text() != "true" && v.Text() != "false" {
-			return nil, v.Want("true or false")
-		}
-		return v.Text() == "true", nil
-	case protoreflect.StringKind:
-		if v.Kind() != jsontree.String {
-			return nil, v.Want("a string")
-		}
-		return v.Text(), nil
-	case protoreflect.BytesKind:
-		return v.Bytes()
-	case protoreflect.Int32Kind, protoreflect.Sint32Kind, protoreflect.Sfixed32Kind:
-		n, err := v.Int(32)
-		return int32(n), err
-	case protoreflect.Int64Kind, protoreflect.Sint64Kind, protoreflect.Sfixed64Kind:
-		return v.Int(64)
-	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
-		n, err := v.Uint(32)
-		return uint32(n), err
-	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
-		return v.Uint(64)
-	case protoreflect.FloatKind:
-		n, err := v.Float(32)
-		return float32(n), err
-	case protoreflect.DoubleKind:
-		return v.Float(64)
-	case protoreflect.EnumKind:
-		if symbol := f.Enum().Values().ByName(protoreflect.Name(v.Str())); symbol != nil {
-			return symbol.Number(), nil
-		} else if n, err := v.Int(32); err == nil {
-			return protoreflect.EnumNumber(n), nil
-		}
-		return nil, v.Want("a symbol of " + string(f.Enum().FullName()))
+// value writes one value, even if it is zero.
+func (e *encoder) value(s *slot, v jsontree.Value) error {
+	if s.message != nil {
+		defer e.end(s, e.begin(s))
+		return e.message(s, v)
 	}
-	m := dynamicpb.NewMessage(f.Message())
-	return m, s.setMessage(m, f, v)
+	value, err := s.parse(v)
+	if err == nil {
+		e.write(e.item(s, value))
+	}
+	return err
 }
 
-func (s *Schema) setMessage(m protoreflect.Message, f protoreflect.FieldDescriptor, v jsontree.Value) error {
-	d := m.Descriptor()
-	set := func(values ...any) {
+// parse reads a value that is no message.
+func (s *slot) parse(v jsontree.Value) (none protoreflect.Value, _ error) {
+	switch s.kind {
+	case protoreflect.BoolKind:
+		if v.Text() != "true" && v.Text() != "false" {
+			return none, v.Want("true or false")
+		}
+		return protoreflect.ValueOfBool(v.Text() == "true"), nil
+	case protoreflect.StringKind:
+		if v.Kind() != jsontree.String {
+			return none, v.Want("a string")
+		}
+		return protoreflect.ValueOfString(v.Text()), nil
+	case protoreflect.BytesKind:
+		b, err := v.Bytes()
+		return protoreflect.ValueOfBytes(b), err
+	case protoreflect.Int32Kind, protoreflect.Sint32Kind, protoreflect.Sfixed32Kind:
+		n, err := v.Int(32)
+		return protoreflect.ValueOfInt64(n), err
+	case protoreflect.Int64Kind, protoreflect.Sint64Kind, protoreflect.Sfixed64Kind:
+		n, err := v.Int(64)
+		return protoreflect.ValueOfInt64(n), err
+	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
+		n, err := v.Uint(32)
+		return protoreflect.ValueOfUint64(n), err
+	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		n, err := v.Uint(64)
+		return protoreflect.ValueOfUint64(n), err
+	case protoreflect.FloatKind:
+		n, err := v.Float(32)
+		return protoreflect.ValueOfFloat64(n), err
+	case protoreflect.DoubleKind:
+		n, err := v.Float(64)
+		return protoreflect.ValueOfFloat64(n), err
+	}
+	if symbol := s.of.Enum().Values().ByName(protoreflect.Name(v.Str())); symbol != nil {
+		return protoreflect.ValueOfEnum(symbol.Number()), nil
+	} else if n, err := v.Int(32); err == nil {
+		return protoreflect.ValueOfEnum(protoreflect.EnumNumber(n)), nil
+	}
+	return none, v.Want("a symbol of " + string(s.of.Enum().FullName()))
+}
+
+// message writes the content of a field's message.
+func (e *encoder) message(s *slot, v jsontree.Value) error {
+	p, signed := s.message, protoreflect.ValueOfInt64
+	set := func(values ...protoreflect.Value) {
 		for i, value := range values {
-			m.Set(d.Fields().Get(i), protoreflect.ValueOf(value))
+			e.single(p.declared[i], value)
 		}
 	}
-	switch how := notationOf(d); {
-	case how == asFields || (v.Kind() == jsontree.Object && !isStruct(d)):
-		return s.setFields(m, v)
-	case how == asWrapped:
-		return s.setField(m, d.Fields().Get(0), v)
-	case how == asDecimal:
+	switch {
+	case p.notation == asJSON:
+		if !e.dynamic(p, v) {
+			return v.Want("a " + string(p.of.FullName()))
+		}
+	case p.notation == asFields || v.Kind() == jsontree.Object:
+		return e.members(p, v)
+	case p.notation == asWrapped:
+		return e.field(p.declared[0], v)
+	case p.notation == asDecimal:
 		if !v.Numeric() {
 			return v.Want("a decimal number")
 		}
-		precision, scale := s.digits(f, v.Text())
+		precision, scale := e.fields[s.index].digits(v.Text())
 		unscaled, err := v.Decimal(cmp.Or(precision, jsontree.MaxDigits), scale)
-		set(unscaled, uint32(precision), int32(scale))
+		set(protoreflect.ValueOfBytes(unscaled), protoreflect.ValueOfUint64(uint64(precision)), signed(int64(scale)))
 		return err
-	case how == asDate:
+	case p.notation == asDate:
 		t, err := time.Parse(time.DateOnly, v.Str())
 		if err != nil {
 			return v.Want(`a date such as "2026-03-01"`)
 		}
-		set(int32(t.Year()), int32(t.Month()), int32(t.Day()))
-	case d.Name() == "Timestamp":
+		set(signed(int64(t.Year())), signed(int64(t.Month())), signed(int64(t.Day())))
+	case p.notation == asTimestamp:
 		t, err := v.Time()
-		set(t.Unix(), int32(t.Nanosecond()))
+		set(signed(t.Unix()), signed(int64(t.Nanosecond())))
 		return err
-	case protojson.Unmarshal(v.Append(nil, false), m.Interface()) != nil:
-		return v.Want("a " + string(d.FullName()))
+	default:
+		var d durationpb.Duration
+		if protojson.Unmarshal(v.Append(nil, false), &d) != nil {
+			return v.Want("a " + string(p.of.FullName()))
+		}
+		set(signed(d.GetSeconds()), signed(int64(d.GetNanos())))
 	}
 	return nil
 }
 
 // digits returns the precision and scale that a field declares, or else 0 and the scale that the number is written with.
-func (s *Schema) digits(f protoreflect.FieldDescriptor, number string) (precision, scale int) {
+func (e encoding) digits(number string) (precision, scale int) {
+	if e.scale >= 0 {
+		return max(0, e.precision), e.scale
+	}
 	_, exponent := jsontree.Split(number)
 	if _, fraction, _ := strings.Cut(number, "."); !strings.ContainsAny(number, "eE") {
 		exponent = -len(fraction)
 	}
-	_, params := s.meta(f)
-	declared := func(name string, otherwise int) int {
-		if n, err := strconv.Atoi(params[name]); err == nil && 0 <= n && n <= jsontree.MaxDigits {
-			return n
+	return max(0, e.precision), max(0, -exponent)
+}
+
+// valueFields are the fields of a google.protobuf.Value for the kinds of JSON.
+var valueFields = [...]protowire.Number{jsontree.Number: 2, jsontree.String: 3, jsontree.Bool: 4, jsontree.Object: 5, jsontree.Array: 6}
+
+// dynamic writes the content of a Struct, ListValue or Value, and reports whether it can stand for the JSON.
+func (e *encoder) dynamic(p *plan, v jsontree.Value) bool {
+	switch s := p.declared[0]; {
+	case s.isMap && v.Kind() == jsontree.Object:
+		for _, member := range v.Members(true) { // an earlier member of the same name isn't even checked
+			content := e.begin(s)
+			e.write(e.item(s.message.declared[0], protoreflect.ValueOfString(member.Key())))
+			if e.value(s.message.declared[1], member) != nil {
+				return false
+			}
+			e.end(s, content)
 		}
-		return otherwise
+		return true
+	case p.isCollection():
+		return e.field(s, v) == nil
+	case v.Kind() == jsontree.Null:
+		e.write(s.zero())
+		return true
 	}
-	return declared("precision", 0), declared("scale", max(0, -exponent))
+	return e.value(p.slot(valueFields[v.Kind()]), v) == nil
 }

@@ -30,6 +30,8 @@ type Schema struct {
 	first *plan // of the first message, which most records have
 	slots int   // of all plans
 
+	encodings func() *encodings // made at first use, because only commands encode records
+
 	spelled bool // the text has the entries of maps as messages
 }
 
@@ -89,6 +91,7 @@ func parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 	}
 	root.plans.markAmbiguous(root.file, false)
 	root.number()
+	root.encodings = sync.OnceValue(root.newEncodings)
 	return root, forms, nil
 }
 

@@ -3,7 +3,6 @@ package protobuf
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -14,7 +13,7 @@ import (
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
 func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, layout *field.Layout) ([]byte, error) {
-	w := selector{out: out, hash: hash, layout: layout}
+	w := selector{output: output{out}, hash: hash, layout: layout}
 	err := w.payload(s, payload, passes)
 	return w.out, err
 }
@@ -38,7 +37,7 @@ func (s *Schema) Declared() map[string]bool {
 }
 
 type selector struct {
-	out    []byte
+	output
 	hash   field.Hasher
 	layout *field.Layout
 	zeros  bool // all that was dropped so far is zero. If it begins as false, nothing is checked
@@ -204,7 +203,7 @@ func (w *selector) message(p *plan, body []byte, passes *field.Selection) error 
 	case p.notation == asWrapped:
 		it, _ := p.single(body, &p.slots[0])
 		return w.field(it, passes)
-	case isStruct(p.of):
+	case p.notation == asJSON:
 		return w.dynamic(p, body, passes)
 	case passes.Action == field.Keep:
 		w.out = append(w.out, body...)
@@ -274,29 +273,4 @@ func (it item) isZero() bool {
 		return len(it.value) == 0
 	}
 	return it.bits() == 0
-}
-
-func (w *selector) write(it item) {
-	number := it.slot.of.Number()
-	if w.out = protowire.AppendTag(w.out, number, it.wire); it.wire == protowire.BytesType {
-		w.out = protowire.AppendVarint(w.out, uint64(len(it.value)))
-	}
-	if w.out = append(w.out, it.value...); it.wire == protowire.StartGroupType {
-		w.out = protowire.AppendTag(w.out, number, protowire.EndGroupType)
-	}
-}
-
-// begin opens a message or group, and returns where its content starts.
-func (w *selector) begin(s *slot) int {
-	w.out = protowire.AppendTag(w.out, s.of.Number(), s.wire)
-	return len(w.out)
-}
-
-func (w *selector) end(s *slot, start int) {
-	if s.wire == protowire.StartGroupType {
-		w.out = protowire.AppendTag(w.out, s.of.Number(), protowire.EndGroupType)
-		return
-	}
-	var room [binary.MaxVarintLen64]byte
-	w.out = slices.Insert(w.out, start, protowire.AppendVarint(room[:0], uint64(len(w.out)-start))...)
 }

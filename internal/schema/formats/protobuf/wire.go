@@ -1,8 +1,11 @@
 package protobuf
 
 import (
+	"encoding/binary"
 	"iter"
 	"math"
+	"slices"
+	"strconv"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -82,7 +85,21 @@ func (it item) name() string {
 	if it.wire == protowire.BytesType {
 		return string(it.value)
 	}
-	return it.scalar().String()
+	return string(it.appendInteger(nil))
+}
+
+// appendInteger appends a whole number, the number of a symbol, or a boolean as text.
+func (it item) appendInteger(b []byte) []byte {
+	switch v := it.scalar(); it.slot.kind {
+	case protoreflect.BoolKind:
+		return strconv.AppendBool(b, v.Bool())
+	case protoreflect.EnumKind:
+		return strconv.AppendInt(b, int64(v.Enum()), 10)
+	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind, protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		return strconv.AppendUint(b, v.Uint(), 10)
+	default:
+		return strconv.AppendInt(b, v.Int(), 10)
+	}
 }
 
 func (p *plan) named(name string) *slot {
@@ -108,7 +125,7 @@ func (it item) bits() (n uint64) {
 
 // scalar decodes what is neither a string nor a message.
 func (it item) scalar() protoreflect.Value {
-	switch n := it.bits(); it.slot.of.Kind() {
+	switch n := it.bits(); it.slot.kind {
 	case protoreflect.BoolKind:
 		return protoreflect.ValueOfBool(n != 0)
 	case protoreflect.EnumKind:
@@ -131,4 +148,64 @@ func (it item) scalar() protoreflect.Value {
 		return protoreflect.ValueOfFloat64(math.Float64frombits(n))
 	}
 	return protoreflect.ValueOfBytes(it.value)
+}
+
+// appendScalar appends the value of an item that is no message.
+func (s *slot) appendScalar(b []byte, v protoreflect.Value) []byte {
+	var n uint64
+	switch s.kind {
+	case protoreflect.StringKind:
+		return append(b, v.String()...)
+	case protoreflect.BytesKind:
+		return append(b, v.Bytes()...)
+	case protoreflect.BoolKind:
+		n = protowire.EncodeBool(v.Bool())
+	case protoreflect.EnumKind:
+		n = uint64(v.Enum())
+	case protoreflect.Sint32Kind, protoreflect.Sint64Kind:
+		n = protowire.EncodeZigZag(v.Int())
+	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind, protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		n = v.Uint()
+	case protoreflect.FloatKind:
+		n = uint64(math.Float32bits(float32(v.Float())))
+	case protoreflect.DoubleKind:
+		n = math.Float64bits(v.Float())
+	default:
+		n = uint64(v.Int())
+	}
+	switch s.wire {
+	case protowire.Fixed32Type:
+		return protowire.AppendFixed32(b, uint32(n))
+	case protowire.Fixed64Type:
+		return protowire.AppendFixed64(b, n)
+	}
+	return protowire.AppendVarint(b, n)
+}
+
+// output writes items.
+type output struct{ out []byte }
+
+func (w *output) write(it item) {
+	number := it.slot.number
+	if w.out = protowire.AppendTag(w.out, number, it.wire); it.wire == protowire.BytesType {
+		w.out = protowire.AppendVarint(w.out, uint64(len(it.value)))
+	}
+	if w.out = append(w.out, it.value...); it.wire == protowire.StartGroupType {
+		w.out = protowire.AppendTag(w.out, number, protowire.EndGroupType)
+	}
+}
+
+// begin opens a message or group, and returns where its content starts.
+func (w *output) begin(s *slot) int {
+	w.out = protowire.AppendTag(w.out, s.number, s.wire)
+	return len(w.out)
+}
+
+func (w *output) end(s *slot, start int) {
+	if s.wire == protowire.StartGroupType {
+		w.out = protowire.AppendTag(w.out, s.number, protowire.EndGroupType)
+		return
+	}
+	var room [binary.MaxVarintLen64]byte
+	w.out = slices.Insert(w.out, start, protowire.AppendVarint(room[:0], uint64(len(w.out)-start))...)
 }
