@@ -19,7 +19,7 @@ import (
 )
 
 // Progress is called once a second during a run.
-type Progress func(elapsed time.Duration, produced, consumed int64)
+type Progress func(produced, consumed int64)
 
 // run is one load in progress.
 type run struct {
@@ -329,7 +329,7 @@ func (r *run) report(progress Progress) (stop func()) {
 				r.mu.Lock()
 				consumed := max(counts.Consumed, r.count[consuming].records)
 				r.mu.Unlock()
-				progress(time.Since(r.start), counts.Acked, consumed)
+				progress(counts.Acked, consumed)
 			}
 		}
 	}()

@@ -104,6 +104,7 @@ func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx 
 			return inConsole(cmd, out.JSON(), args, work)
 		}
 		return Configured(func(cmd *cobra.Command) error {
+			defer ShowProgress(cmd, "working")()
 			logger, err := NewLogger(cmd)
 			if err != nil {
 				return err

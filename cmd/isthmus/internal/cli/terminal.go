@@ -11,8 +11,17 @@ import (
 
 // IsTerminal reports whether a reader or a writer is a terminal.
 func IsTerminal(stream any) bool {
+	_, is := TerminalOf(stream)
+	return is
+}
+
+// TerminalOf returns the terminal of a reader or a writer, also after ShowProgress.
+func TerminalOf(stream any) (*os.File, bool) {
+	if wrapped, is := stream.(interface{ Unwrap() any }); is {
+		stream = wrapped.Unwrap()
+	}
 	file, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
+	return file, ok && term.IsTerminal(int(file.Fd()))
 }
 
 // CanAsk reports whether a person sees a command's questions, and types the answers.

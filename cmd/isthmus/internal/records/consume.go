@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -41,7 +42,7 @@ type Consume struct {
 	Terminal    bool // the output is a terminal, which must not interpret the content of records
 
 	Notes         io.Writer // for the user
-	NotesTerminal bool      // Notes is a terminal, on which progress overwrites itself
+	NotesTerminal bool      // Notes is a terminal, so a person can decide how long to wait
 
 	sample func(*decoder, []printout) error // with Last: gets the records themselves, after they are printed
 }
@@ -80,6 +81,7 @@ type reading struct {
 	admin   *brokers.Client
 	log     *log
 	search  *search
+	task    *progress.Task
 	print   printer
 	decoder *decoder
 	out     *bufio.Writer
@@ -128,23 +130,19 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 	if _, err := r.out.WriteString(heading); err != nil {
 		return err
 	}
-	r.search = &search{
-		filter: &c.Filter, notes: c.Notes, terminal: c.NotesTerminal, total: r.log.size(), hasField: make([]bool, len(c.Filter.Where)), told: time.Now(),
-	}
+	r.search = &search{filter: &c.Filter, notes: c.Notes, total: r.log.size(), hasField: make([]bool, len(c.Filter.Where))}
+	r.task = progress.Begin(ctx, "reading")
+	defer r.task.End()
 	registry, err := c.Brokers.Registry()
 	if err != nil {
 		return err
 	}
 	defer registry.Close()
-	r.decoder = &decoder{registry: registry, follows: c.Follow, now: time.Now, sides: map[side]*known{}, note: func(text string) {
-		r.search.clear()
-		fmt.Fprintln(c.Notes, text)
-	}}
+	r.decoder = &decoder{registry: registry, follows: c.Follow, now: time.Now, sides: map[side]*known{}, note: func(text string) { fmt.Fprintln(c.Notes, text) }}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	gone := watchReader(ctx, out, cancel)
 	err = r.printAll(ctx)
-	r.search.clear()
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
 		return r.groupRefusal(ctx)
 	}
@@ -290,6 +288,10 @@ func (r *pass) run(ctx context.Context) error {
 		if r.follow {
 			timeout *= 5
 		}
+		if r.follow && (r.Group != "" || r.part.reachedEnd()) { // that has no end, and other members may have some partitions
+			progress.Stop(ctx)
+		}
+		r.task.Set("%s", r.search.progress())
 		idle, cancel := context.WithTimeout(ctx, timeout)
 		fetches := r.client.PollRecords(idle, 10_000)
 		cancel()
@@ -309,7 +311,6 @@ func (r *pass) run(ctx context.Context) error {
 		default:
 			r.stall = stall{}
 		}
-		r.search.progress(time.Now(), r.follow && r.part.reachedEnd())
 	}
 	return nil
 }
@@ -371,7 +372,6 @@ func (r *reading) write(line []byte) error {
 	if r.Terminal {
 		line = appendVisible(nil, line, "\n\t")
 	}
-	r.search.clear()
 	r.printed++
 	_, err := r.out.Write(line)
 	return err

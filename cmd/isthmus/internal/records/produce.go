@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -17,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -139,6 +141,7 @@ func (w *writing) checkFile(ctx context.Context, file io.ReadSeeker) error {
 	if err != nil {
 		return err
 	}
+	defer progress.Begin(ctx, "checking the file").End()
 	for number := int64(1); ctx.Err() == nil; number++ {
 		record, line, err := next()
 		if errors.Is(err, io.EOF) {
@@ -186,6 +189,7 @@ func (w *writing) run(ctx context.Context, in io.Reader) error {
 	defer giveUp(nil)
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(noticeAfter, func() { giveUp(errors.New("interrupted")) }) })()
 	defer w.watchSilence(giveUp)()
+	defer progress.Watch(ctx, func() string { return w.progress(in) }).End()
 
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
@@ -382,6 +386,21 @@ func (w *writing) explain(r *kgo.Record, err error) error {
 }
 
 var errMirror = errors.New(mirroring.NotPromoted)
+
+// progress counts the acknowledged records. The size of a file also tells about how many there will be.
+func (w *writing) progress(in io.Reader) string {
+	w.mu.Lock()
+	written, sent := w.written, w.sent
+	w.mu.Unlock()
+	text := "wrote " + words.CountOf(written, "record")
+	if file, is := in.(*os.File); is && sent > 0 {
+		info, statErr := file.Stat()
+		if read, err := file.Seek(0, io.SeekCurrent); err == nil && statErr == nil && info.Mode().IsRegular() && info.Size() > 0 {
+			text += fmt.Sprintf(" (%.0f%%)", min(99, 100*float64(read)/float64(info.Size())*float64(written)/float64(sent)))
+		}
+	}
+	return text
+}
 
 // refusal tells why brokers last refused records, which the client then sends again.
 func (w *writing) refusal() string {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -13,25 +12,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 )
 
-// How often a search reports progress: on a terminal, where the line is overwritten, and in a log.
-const (
-	progressOnTerminal = 250 * time.Millisecond
-	progressInLog      = 5 * time.Second
-)
-
-// search applies a filter and reports its progress to the user.
+// search applies a filter and counts what it finds.
 type search struct {
-	filter   *Filter
-	notes    io.Writer
-	terminal bool
-	total    int64 // offsets to search. Some may have no record
+	filter *Filter
+	notes  io.Writer
+	total  int64 // offsets to search. Some may have no record
 
 	value       strictjson.Document
 	read, found int64
 	unsound     int64  // values that begin as JSON, but that parsers read in different ways
 	hasField    []bool // for each condition, whether any record had its field
-	told        time.Time
-	shown       bool // the terminal's last line shows the progress
 }
 
 func (s *search) matches(r *kgo.Record) bool {
@@ -61,32 +51,13 @@ func (s *search) meetsConditions(value []byte) bool {
 	return all
 }
 
-// progress reports the progress of the search, if a report is due. It is silent after the end of the log, where --follow waits.
-func (s *search) progress(now time.Time, ended bool) {
-	pause := progressInLog
-	if s.terminal {
-		pause = progressOnTerminal
+// progress says how far the reading has come.
+func (s *search) progress() string {
+	part := fmt.Sprintf("%d of about %s (%d%%)", s.read, words.Plural(s.total, "record"), min(100*s.read/max(s.total, 1), 100))
+	if s.filter.empty() {
+		return "read " + part
 	}
-	if ended {
-		s.clear()
-	}
-	if s.filter.empty() || ended || now.Sub(s.told) < pause {
-		return
-	}
-	s.clear()
-	s.told, s.shown = now, s.terminal
-	fmt.Fprintf(s.notes, "searched %d of about %s (%d%%), found %d", s.read, words.Plural(s.total, "record"), min(100*s.read/max(s.total, 1), 100), s.found)
-	if !s.terminal {
-		fmt.Fprintln(s.notes)
-	}
-}
-
-// clear removes the progress from the terminal, before something else is written there.
-func (s *search) clear() {
-	if s.shown {
-		fmt.Fprint(s.notes, "\r\x1b[K")
-		s.shown = false
-	}
+	return fmt.Sprintf("searched %s, found %d", part, s.found)
 }
 
 // conclude prints the result, and which field may be misspelled.

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -133,18 +132,12 @@ func TestSearch(t *testing.T) {
 }
 
 func TestProgress(t *testing.T) {
-	for terminal, want := range map[bool]string{
-		false: "searched 50 of about 200 records (25%), found 2\n",
-		true:  strings.Repeat("searched 50 of about 200 records (25%), found 2\r\x1b[K", 2),
+	for want, filter := range map[string]Filter{
+		"searched 50 of about 200 records (25%), found 2": {Contains: []string{"x"}},
+		"read 50 of about 200 records (25%)":              {},
 	} {
-		var told strings.Builder
-		began := time.Unix(0, 0)
-		s := search{filter: &Filter{Contains: []string{"x"}}, notes: &told, terminal: terminal, total: 200, read: 50, found: 2, told: began}
-		for _, after := range []time.Duration{time.Millisecond, time.Second, 5 * time.Second} {
-			s.progress(began.Add(after), false)
-		}
-		if s.progress(began.Add(time.Hour), true); told.String() != want {
-			t.Errorf("terminal %v: %q", terminal, told.String())
+		if got := (&search{filter: &filter, total: 200, read: 50, found: 2}).progress(); got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

@@ -66,7 +66,6 @@ func (r *pass) idle(ctx context.Context) error {
 	}
 	if now.Sub(r.stall.told) >= repeatAfter {
 		r.stall.told = now
-		r.search.clear()
 		fmt.Fprintf(r.Notes, "waiting: %v\n", err)
 	}
 	return nil

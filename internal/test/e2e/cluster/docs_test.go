@@ -117,7 +117,7 @@ var (
 	throughJQ       = regexp.MustCompile(`\| jq .*`) // which tests don't need
 	benchTime       = regexp.MustCompile(`--for \S+`)
 	contextUsed     = regexp.MustCompile(`(?:--context|context \w+) (\S+)`)
-	aside           = regexp.MustCompile(`(?m)^(waiting|note:|searched \d+ of).*\n`)
+	aside           = regexp.MustCompile(`(?m)^(waiting|note:).*\n`)
 )
 
 func (r *pageReader) follow(c docpage.Command) {

@@ -60,6 +60,7 @@ func runTests(m *testing.M) error {
 	}
 	for name, value := range map[string]string{
 		"ISTHMUS_BIN": program, "TMPDIR": dir, "XDG_CONFIG_HOME": dir, "AWS_EC2_METADATA_DISABLED": "true", "GCE_METADATA_HOST": "127.0.0.1:1",
+		"TERM": "dumb", // or a slow machine adds progress to what tests compare
 	} {
 		if err := os.Setenv(name, value); err != nil {
 			return err

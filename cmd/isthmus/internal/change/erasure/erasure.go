@@ -13,6 +13,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/offsets"
@@ -40,9 +41,9 @@ type Brokers interface {
 
 // Erasure is one run of the command.
 type Erasure struct {
-	Cluster  Cluster
-	Brokers  Brokers
-	Progress *Progress
+	Cluster Cluster
+	Brokers Brokers
+	Waiting *progress.Waiting
 
 	Topics    []string
 	Condition *searchpb.Condition // nil: Partition and Offsets name the records
@@ -50,6 +51,7 @@ type Erasure struct {
 	Offsets   offsets.Set
 	Now       bool // tables expire their snapshots at once
 
+	task     *progress.Task
 	mu       sync.Mutex // held while a result is handled
 	searches []*topicSearch
 	ofValue  []int64 // how many records each value has found, with the histories of their keys
@@ -58,7 +60,8 @@ type Erasure struct {
 
 // Search finds the records.
 func (e *Erasure) Search(ctx context.Context) error {
-	defer e.Progress.Say("")
+	e.task = progress.Begin(ctx, "searching")
+	defer e.task.End()
 	if err := e.plan(ctx); err != nil {
 		return err
 	}
@@ -232,7 +235,8 @@ var ErrUncertain = errors.New("it is unknown whether the erasure has started")
 
 // Start writes the tombstones, and starts the erasure.
 func (e *Erasure) Start(ctx context.Context) (number uint64, err error) {
-	defer e.Progress.Say("")
+	e.task = progress.Begin(ctx, "starting the erasure")
+	defer e.task.End()
 	r := &controlpb.StartErasureRequest{
 		Token: make([]byte, 16), Incarnation: e.searches[0].plan.GetIncarnation(), Fields: e.Condition.GetFields(), Values: int32(search.Count(e.Condition)), Now: e.Now,
 	}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/erasuretext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -146,7 +147,7 @@ func (f *fake) Write(_ context.Context, _ string, all []Tombstone) error {
 
 // erase takes FIELD=VALUE, a key after a -, or offsets. It returns what the erasure names.
 func (f *fake) erase(t *testing.T, choice string) (named string, err error) {
-	e := &Erasure{Cluster: f, Brokers: f, Progress: &Progress{To: io.Discard}, Topics: []string{"players"}}
+	e := &Erasure{Cluster: f, Brokers: f, Waiting: &progress.Waiting{To: io.Discard}, Topics: []string{"players"}}
 	if key, is := strings.CutPrefix(choice, "-"); is {
 		e.Condition, err = Keys([]string{key})
 	} else if strings.HasPrefix(choice, "id") {

@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/search"
 	"github.com/isthmusdata/isthmus/internal/search/searchpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 const (
@@ -208,7 +209,7 @@ func (v *visit) ask(ctx context.Context, r *controlpb.SearchPartRequest) (result
 		return result, err
 	}
 	if _, known := v.topic.unanswered.LoadOrStore(v.copy, true); !known {
-		v.Progress.Say(fmt.Sprintf("%s can't be searched: %v", v.topic.title(v.place), err))
+		fmt.Fprintf(v.Waiting.To, "%s can't be searched: %s\n", v.topic.title(v.place), printable.Line(err.Error()))
 	}
 	result = &searchpb.Result{}
 	for _, asked := range r.GetPartitions() {
@@ -247,7 +248,7 @@ func (v *visit) take(asked []*searchpb.Offsets, result *searchpb.Result, pieces 
 			return err
 		}
 	}
-	v.Progress.tell(fmt.Sprintf("%s %s: %d%%, found %s", v.doing, v.topic.title(v.place), int(100*float64(v.done)/float64(max(v.total, 1))), humanize.Comma(v.topic.records())))
+	v.task.Set("%s %s: %d%%, found %s", v.doing, v.topic.title(v.place), int(100*float64(v.done)/float64(max(v.total, 1))), humanize.Comma(v.topic.records()))
 	return nil
 }
 
@@ -298,7 +299,7 @@ func (e *Erasure) patiently(ctx context.Context, try func(context.Context) (wait
 		if began = cmp.Or(began, time.Now()); time.Since(began) >= patience {
 			return fmt.Errorf("%w: %s", errWaited, waitsFor)
 		}
-		e.Progress.tell("waiting: " + waitsFor)
+		e.Waiting.Tell("waiting: " + waitsFor)
 		if !sched.Pause(ctx, pause) {
 			return context.Cause(ctx)
 		}

@@ -9,18 +9,17 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/sched"
-	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 const (
 	firstPause = 50 * time.Millisecond
 	lastPause  = time.Second
-	tellEvery  = 2 * time.Second
 )
 
 // ErrWaited means that the time to wait is over.
@@ -29,9 +28,13 @@ var ErrWaited = errors.New("stopped waiting")
 // Await calls try until it has nothing to wait for, and tells the user what that is. Patience never cuts a call short, so no outcome is
 // unknown because of it.
 func Await(o *cli.Operator, timeout time.Duration, try func(context.Context) (waitsFor string, err error)) error {
+	return await(o, timeout, (&progress.Waiting{To: o.Err}).Tell, try)
+}
+
+func await(o *cli.Operator, timeout time.Duration, tell func(string), try func(context.Context) (waitsFor string, err error)) error {
 	o.Answered()
-	began := time.Now()
-	told, toldAt := "", began
+	began, task := time.Now(), progress.Begin(o.Life, "waiting")
+	defer task.End()
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		var waitsFor string
 		if err := o.Within(func(ctx context.Context) (err error) { waitsFor, err = try(ctx); return err }); err != nil || waitsFor == "" {
@@ -40,10 +43,8 @@ func Await(o *cli.Operator, timeout time.Duration, try func(context.Context) (wa
 		if time.Since(began) >= timeout {
 			return fmt.Errorf("%w after %v: %s", ErrWaited, timeout, waitsFor)
 		}
-		if waitsFor != told && time.Since(toldAt) >= tellEvery {
-			told, toldAt = waitsFor, time.Now()
-			fmt.Fprintln(o.Err, printable.Line(waitsFor))
-		}
+		task.Set("%s", waitsFor)
+		tell(waitsFor)
 		if !sched.Pause(o.Life, pause) {
 			return context.Cause(o.Life)
 		}
@@ -62,7 +63,13 @@ func Behind(err error) (waitsFor string, _ error) {
 // them also with ErrWaited.
 func AwaitBackfill(o *cli.Operator, timeout time.Duration, names []string) (all []mirrortext.Mirror, err error) {
 	b := backfill{began: time.Now(), goals: map[string]goal{}}
-	err = Await(o, timeout, func(ctx context.Context) (string, error) {
+	waiting := progress.Waiting{To: o.Err}
+	tellFault := func(string) {
+		if at := slices.IndexFunc(all, mirrortext.Mirror.Waits); at >= 0 {
+			waiting.Tell(all[at].Topic + ": " + all[at].Progress())
+		}
+	}
+	err = await(o, timeout, tellFault, func(ctx context.Context) (string, error) {
 		asked := time.Now()
 		chosen, err := Select(ctx, o, names)
 		all = mirrortext.OfAll(chosen)
@@ -140,14 +147,14 @@ func (b backfill) see(all []mirrortext.Mirror, asked, answered time.Time) string
 		return ""
 	}
 	m := slices.MaxFunc(short, func(a, b mirrortext.Mirror) int { return cmp.Compare(a.TimeLeftMs, b.TimeLeftMs) })
-	progress := m.Progress()
+	text := m.Progress()
 	if m.Behind <= 0 && !m.Waits() {
-		progress = "waits for an agent's next look at its source"
+		text = "waits for an agent's next look at its source"
 	}
 	if len(all) == 1 {
-		return m.Topic + ": " + progress
+		return m.Topic + ": " + text
 	}
-	return fmt.Sprintf("%d of %d mirrors have caught up; %s: %s", len(all)-len(short), len(all), m.Topic, progress)
+	return fmt.Sprintf("%d of %d mirrors have caught up; %s: %s", len(all)-len(short), len(all), m.Topic, text)
 }
 
 // Quiet is how long offsets at Kafka must stand still before anybody moves over. Nothing else shows whether a client still runs there.

@@ -18,10 +18,11 @@ const (
 
 // Line is the last line of a terminal.
 type Line struct {
-	to    io.Writer
-	width func() int // 0: nothing may be shown now
+	width   func() int // 0: nothing may be shown now
+	stopped chan struct{}
 
 	mu      sync.Mutex
+	to      io.Writer
 	tasks   []*Task
 	began   time.Time // of the command, or when it last got an answer
 	wrote   time.Time // of the last other output
@@ -30,29 +31,35 @@ type Line struct {
 	shown   string
 }
 
-// Start shows the tasks of the returned context on a terminal, until stop is called. Other output must go through Writer, and input
+// Start shows the tasks of the returned context on a terminal, until Stop is called. Other output must go through Writer, and input
 // through Reader.
-func Start(ctx context.Context, to io.Writer, width func() int) (_ context.Context, _ *Line, stop func()) {
-	l := &Line{to: to, width: width, began: time.Now()}
-	done, ticker := make(chan struct{}), time.NewTicker(refresh)
-	var drawing sync.WaitGroup
-	drawing.Go(func() {
-		for {
+func Start(ctx context.Context, to io.Writer, width func() int) (context.Context, *Line) {
+	l := &Line{to: to, width: width, began: time.Now(), stopped: make(chan struct{})}
+	go func() {
+		for ticks := time.Tick(refresh); ; {
 			select {
-			case <-ticker.C:
+			case <-ticks:
 				l.draw()
-			case <-done:
+			case <-l.stopped:
 				return
 			}
 		}
-	})
-	return context.WithValue(ctx, lineKey{}, l), l, func() {
-		ticker.Stop()
-		close(done)
-		drawing.Wait()
-		l.mu.Lock()
-		defer l.mu.Unlock()
+	}()
+	return context.WithValue(ctx, lineKey{}, l), l
+}
+
+// Stop removes the line for good, also for a command that goes on to serve or to fill the screen.
+func Stop(ctx context.Context) {
+	l, _ := ctx.Value(lineKey{}).(*Line)
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.to != io.Discard {
 		l.show("")
+		l.to = io.Discard
+		close(l.stopped)
 	}
 }
 
@@ -107,6 +114,9 @@ type writer struct {
 	to   io.Writer
 }
 
+// Unwrap returns the terminal.
+func (w writer) Unwrap() any { return w.to }
+
 func (w writer) Write(p []byte) (int, error) {
 	l := w.line
 	l.mu.Lock()
@@ -125,6 +135,9 @@ type reader struct {
 	line *Line
 	from io.Reader
 }
+
+// Unwrap returns the terminal.
+func (r reader) Unwrap() any { return r.from }
 
 func (r reader) Read(p []byte) (int, error) {
 	l := r.line

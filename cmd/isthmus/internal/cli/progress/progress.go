@@ -23,7 +23,7 @@ type Task struct {
 
 type lineKey struct{}
 
-// Begin starts a task. While its text is empty, the line is hidden: that is for commands that wait without end.
+// Begin starts a task. While its text is empty, the line is hidden.
 func Begin(ctx context.Context, text string) *Task {
 	return Watch(ctx, func() string { return text })
 }

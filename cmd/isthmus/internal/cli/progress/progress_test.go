@@ -86,9 +86,11 @@ func TestLine(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s screen
-				ctx, l, stop := Start(t.Context(), &s, func() int { return c.width })
+				ctx, l := Start(t.Context(), &s, func() int { return c.width })
 				c.work(ctx, l, l.Writer(&s))
-				stop()
+				Stop(ctx)
+				time.Sleep(time.Minute)
+				Stop(ctx)
 				if got := strings.ReplaceAll(s.text.String(), erase, "|"); got != c.want {
 					t.Errorf("the terminal got %q, want %q", got, c.want)
 				}
@@ -112,4 +114,18 @@ func TestWithoutATerminalTasksDoNothing(t *testing.T) {
 	if task != nil {
 		t.Error("there is a task")
 	}
+}
+
+func TestWaitingTellsEachReasonOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var told strings.Builder
+		w := Waiting{To: &told}
+		for _, reason := range []string{"early", "early", "a", "too soon", "a", "a", "b\n"} {
+			w.Tell(reason)
+			time.Sleep(time.Second)
+		}
+		if want := "a\nb\\n\n"; told.String() != want {
+			t.Errorf("%q, want %q", told.String(), want)
+		}
+	})
 }

@@ -69,6 +69,7 @@ checked or reported, or the command line is wrong. If several apply, 2 comes bef
 		return nil
 	}
 	cmd.RunE = report.configured(&d, func(cmd *cobra.Command) error {
+		defer cli.ShowProgress(cmd, "checking")()
 		ctx, cancel := context.WithTimeout(cmd.Context(), doctor.Timeout+2*d.Settle)
 		defer cancel()
 		var err error

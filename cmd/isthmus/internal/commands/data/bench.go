@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -94,21 +94,16 @@ func newBenchmark(name, short string, load benchmark) *cobra.Command {
 }
 
 func runBenchmark(cmd *cobra.Command, config bench.Config, load benchmark, out *cli.Output) error {
+	defer cli.ShowProgress(cmd, "")()
 	logger, err := cli.NewLogger(cmd)
 	if err != nil {
 		return err
 	}
-	begin, end := "", "\n"
-	if cli.IsTerminal(cmd.ErrOrStderr()) {
-		begin, end = "\r", ""
-	}
-	progress := func(elapsed time.Duration, produced, consumed int64) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s%4.0fs  produced %d  consumed %d %s", begin, elapsed.Seconds(), produced, consumed, end)
-	}
-	result, err := load(cmd.Context(), config, logger, progress)
-	if begin != "" {
-		fmt.Fprintln(cmd.ErrOrStderr())
-	}
+	task := progress.Begin(cmd.Context(), "starting")
+	result, err := load(cmd.Context(), config, logger, func(produced, consumed int64) {
+		task.Set("produced %d, consumed %d", produced, consumed)
+	})
+	task.End()
 	if err != nil {
 		return err
 	}

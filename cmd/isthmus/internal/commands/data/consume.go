@@ -32,7 +32,7 @@ A TOPIC that begins with ^ is a regular expression.
 --from and --until take ` + positionHelp + ` A time means the first record at or after that time. A date in --until includes that day.
 
 --key, --contains, --grep and --where search: consume reads all records between --from and --until, prints those that meet every
-condition, and reports its progress on standard error. With --last it searches from the end.
+condition, and shows its progress on a terminal. With --last it searches from the end.
 
 --output sets how records are printed:
   text       the value and a newline. With --key-separator, the key and the separator before it
@@ -103,6 +103,7 @@ With --consumer-group, consume starts after the last record that the group has c
 			return errors.Join(append(faults[:], checkFormat(c.Layout), c.Validate(), c.Brokers.Validate())...)
 		}
 		return cli.Configured(func(cmd *cobra.Command) error {
+			defer cli.ShowProgress(cmd, "connecting")()
 			if err := cli.CheckBrokers(cmd, c.Brokers); err != nil {
 				return err
 			}

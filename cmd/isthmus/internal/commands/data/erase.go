@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/erasure"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 )
 
@@ -47,7 +46,7 @@ It needs the right admin, or own for the share of each topic. The cluster stores
 			return notErased(o, err)
 		}
 		o.Answered() // the values may come from a slow pipe
-		e := &erasure.Erasure{Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Progress: progressOf(cmd), Topics: topics, Now: f.now}
+		e := &erasure.Erasure{Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Waiting: &progress.Waiting{To: o.Err}, Topics: topics, Now: f.now}
 		if err := f.choose(cmd, e); err != nil {
 			return cli.UsageError(err)
 		}
@@ -56,16 +55,6 @@ It needs the right admin, or own for the share of each topic. The cluster stores
 		}
 		return startErasure(o, e)
 	})
-}
-
-func progressOf(cmd *cobra.Command) *erasure.Progress {
-	p := &erasure.Progress{To: cmd.ErrOrStderr()}
-	if file, is := p.To.(*os.File); is && cli.IsTerminal(file) {
-		if p.Width, _, _ = term.GetSize(int(file.Fd())); p.Width <= 0 { // some terminals don't tell
-			p.Width = 80
-		}
-	}
-	return p
 }
 
 // matchTopics returns the sorted names of the topics that names and patterns stand for. In a pattern only * is special.
@@ -146,7 +135,7 @@ func searchAndAsk(o *cli.Operator, e *erasure.Erasure, f *eraseFlags) error {
 // startErasure goes on after a first interrupt. Tombstones can't be called back, and only the end tells whether the erasure exists.
 func startErasure(o *cli.Operator, e *erasure.Erasure) error {
 	defer context.AfterFunc(o.Life, func() {
-		e.Progress.Say("the erasure is about to start, and tombstones may have been written. To stop anyway, interrupt again. " +
+		fmt.Fprintln(o.Err, "the erasure is about to start, and tombstones may have been written. To stop anyway, interrupt again. "+
 			"If isthmus erase list doesn't show it then, run the same command again")
 	})()
 	number, err := e.Start(context.WithoutCancel(o.Life))

@@ -101,6 +101,7 @@ themselves the values, on one line or on several.
 			return errors.Join(append(faults[:], p.Input.Validate(), p.Brokers.Validate())...)
 		}
 		return cli.Configured(func(cmd *cobra.Command) error {
+			defer cli.ShowProgress(cmd, "connecting")()
 			if err := cli.CheckBrokers(cmd, p.Brokers); err != nil {
 				return err
 			}
@@ -115,7 +116,7 @@ themselves the values, on one line or on several.
 				defer opened.Close()
 				in = opened
 			}
-			if terminal, ok := in.(*os.File); ok && cli.IsTerminal(terminal) {
+			if cli.IsTerminal(in) {
 				p.Interactive = true
 				fmt.Fprintln(cmd.ErrOrStderr(), "type a record and press Enter; Ctrl-D finishes")
 			}

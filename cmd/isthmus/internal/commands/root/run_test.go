@@ -3,6 +3,7 @@ package root
 import (
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -37,7 +38,8 @@ func withoutContexts(m *testing.M) int {
 		return 1
 	}
 	defer os.RemoveAll(dir)
-	if err := os.Setenv("XDG_CONFIG_HOME", dir); err != nil {
+	// On a capable terminal, a slow machine would add progress to what tests compare.
+	if err := errors.Join(os.Setenv("XDG_CONFIG_HOME", dir), os.Setenv("TERM", "dumb")); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

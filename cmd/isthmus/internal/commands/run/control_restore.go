@@ -85,6 +85,7 @@ holes in partitions, and the later changes of access, filters and trims that it 
 			if err := r.check(); err != nil {
 				return usage.Error{Err: err}
 			}
+			defer cli.ShowProgress(cmd, "restoring")()
 			log, err := cli.NewLogger(cmd)
 			if err != nil {
 				return err

@@ -97,6 +97,7 @@ Exit codes: 0 the account has joined, or the command has printed or created what
 	cli.AddVerboseFlag(cmd, "identities, what the new role may do, and each step")
 	out := cli.AddOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		defer cli.ShowProgress(cmd, "joining")()
 		if j.log, err = cli.NewLogger(cmd); err != nil {
 			return err
 		}

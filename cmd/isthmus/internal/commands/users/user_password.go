@@ -51,9 +51,9 @@ func (p *passwordFlags) run(cmd *cobra.Command, work func(context.Context, *cli.
 
 // readSecretInput reads standard input. On a terminal it asks for a line, and doesn't show it.
 func readSecretInput(cmd *cobra.Command) (text []byte, err error) {
-	in, ok := cmd.InOrStdin().(*os.File)
+	in, ok := cli.TerminalOf(cmd.InOrStdin())
 	read := func() ([]byte, error) { return userfile.ReadFrom("standard input", cmd.InOrStdin(), userfile.Keys) }
-	if ok && cli.IsTerminal(in) {
+	if ok {
 		before, stateErr := term.GetState(int(in.Fd()))
 		if stateErr != nil {
 			return nil, stateErr

@@ -15,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -46,6 +47,7 @@ To serve the console to people with single sign-on, see isthmus control --consol
 			return err
 		}
 		o.Answered()
+		progress.Stop(ctx)
 		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 		if err != nil {
 			return fmt.Errorf("listen for the console: %w (choose another port with --port)", err)

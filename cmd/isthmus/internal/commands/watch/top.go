@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -53,6 +54,7 @@ topics, consumer groups or such producers, and the same key again shows all.`,
 		if o.JSON {
 			return o.Print(r.Moves(), "", nil)
 		}
+		progress.Stop(ctx)
 		view := overview.View{Sort: overview.SortTotal}
 		if !once {
 			s, ok, err := openScreen(cmd.InOrStdin(), o.Out)

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -34,12 +35,12 @@ func openScreen(in io.Reader, out io.Writer) (s *screen, ok bool, err error) {
 	if w, ok := out.(printable.Writer); ok {
 		out = w.To // the screen needs escape sequences of its own
 	}
-	to, ok := out.(*os.File)
-	if !ok || !term.IsTerminal(int(to.Fd())) {
+	to, ok := cli.TerminalOf(out)
+	if !ok {
 		return nil, false, nil
 	}
 	s = &screen{out: to, keys: make(chan byte), closed: make(chan struct{})}
-	if from, is := in.(*os.File); is && term.IsTerminal(int(from.Fd())) {
+	if from, is := cli.TerminalOf(in); is {
 		if s.before, err = term.MakeRaw(int(from.Fd())); err != nil {
 			return nil, true, fmt.Errorf("read keys from the terminal: %w", err)
 		}

@@ -1,0 +1,32 @@
+package progress
+
+import (
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// Waiting tells why a command can't go on. A person may have to act on that, so unlike progress it stays, also in a log. Its method may be
+// called concurrently.
+type Waiting struct {
+	To io.Writer
+
+	mu   sync.Mutex
+	told string
+	next time.Time
+}
+
+// Tell prints a new reason. It is silent in the first two seconds of waiting, and as long after each reason.
+func (w *Waiting) Tell(reason string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now := time.Now(); w.next.IsZero() {
+		w.next = now.Add(after)
+	} else if reason != w.told && !now.Before(w.next) {
+		w.told, w.next = reason, now.Add(after)
+		fmt.Fprintln(w.To, printable.Line(reason))
+	}
+}
