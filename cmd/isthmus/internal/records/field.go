@@ -38,7 +38,7 @@ func (f Field) key(value []byte) ([]byte, error) {
 	case found.Type == gjson.Null:
 		return nil, fmt.Errorf("the field %s of its value is null", f)
 	case found.Type == gjson.JSON: // the same key with different whitespace must go to the same partition
-		return text("key", json.RawMessage(found.Raw), nil)
+		return text([]byte(found.Raw)), nil
 	default:
 		return []byte(plain(found)), nil
 	}

@@ -193,12 +193,11 @@ func (c *counted) Read(p []byte) (int, error) {
 		return 0, tooLarge{}
 	}
 	n, err := c.r.Read(p[:min(int64(len(p)), c.most-c.read)])
-	for i, b := range p[:n] {
-		if b == '\n' {
-			c.remaining = append(c.remaining, c.read+int64(i))
+	for line := range bytes.Lines(p[:n]) {
+		if c.read += int64(len(line)); line[len(line)-1] == '\n' {
+			c.remaining = append(c.remaining, c.read-1)
 		}
 	}
-	c.read += int64(n)
 	return n, err
 }
 

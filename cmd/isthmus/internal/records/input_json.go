@@ -2,14 +2,13 @@ package records
 
 import (
 	"bytes"
-	"encoding/json"
 	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"unicode/utf8"
 
-	"github.com/tidwall/pretty"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
@@ -18,6 +17,9 @@ import (
 // escaping is how much larger a value can be in JSON: a control character takes six bytes.
 const escaping = 6
 
+// anyNamesAndBytes lets a decoder pass names that occur twice, and strings that aren't UTF-8, for which there are better messages.
+var anyNamesAndBytes = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+
 // jsonRecords reads a record from each JSON value. Values may take one line or several, as jq prints them.
 func (i Input) jsonRecords(r io.Reader, most int) (source, error) {
 	r, err := userfile.Stream(r)
@@ -25,31 +27,36 @@ func (i Input) jsonRecords(r io.Reader, most int) (source, error) {
 		return nil, err
 	}
 	v := &jsonValues{seen: &counted{r: r}, most: most, mayBeArray: i.isJSONFile(), instead: "for plain text, leave out --format json"}
-	v.decoder = jsontext.NewDecoder(v.seen, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	v.decoder = jsontext.NewDecoder(v.seen, anyNamesAndBytes)
 	if i.isJSONFile() {
 		v.instead = "--format text writes each line as it is"
 	}
+	objects := new(objectReader)
 	return func() (*kgo.Record, int64, error) {
 		raw, line, err := v.next()
 		if err != nil {
 			return nil, line, err
 		}
-		record, err := i.recordOf(raw)
+		record, err := i.recordOf(objects, raw)
 		return record, line, err
 	}, nil
 }
 
-// recordOf returns the record that a JSON value is, or that it describes.
-func (i Input) recordOf(raw json.RawMessage) (*kgo.Record, error) {
-	switch {
-	case i.Format == "text":
+// recordOf returns the record that a JSON value is, or that it describes. It keeps no part of raw.
+func (i Input) recordOf(o *objectReader, raw jsontext.Value) (*kgo.Record, error) {
+	if i.Format == "text" {
 		value, err := oneLine(raw)
 		return &kgo.Record{Partition: anyPartition, Value: value}, err
-	case i.hasJSON() && !isRecord(raw):
-		value, err := text("value", raw, nil)
-		return &kgo.Record{Partition: anyPartition, Value: value}, err
 	}
-	record, err := fromJSON(raw)
+	switch err := o.read(raw); {
+	case i.hasJSON() && (err != nil || !o.hasValue()):
+		return &kgo.Record{Partition: anyPartition, Value: text(raw)}, nil
+	case !utf8.Valid(raw):
+		return nil, errors.New("it is not UTF-8: write bytes that are not text as value_base64 or key_base64")
+	case err != nil:
+		return nil, err
+	}
+	record, err := o.record()
 	if err == nil {
 		i.takeDecoded(raw, record)
 	}
@@ -57,14 +64,14 @@ func (i Input) recordOf(raw json.RawMessage) (*kgo.Record, error) {
 }
 
 // oneLine compacts an indented value. A value on one line keeps its bytes, so JSON Lines give the same records under any file name.
-func oneLine(raw json.RawMessage) ([]byte, error) {
+func oneLine(raw jsontext.Value) ([]byte, error) {
 	if !utf8.Valid(raw) {
 		return nil, errors.New("it is not UTF-8: save the file as UTF-8 (--format text writes each line as it is)")
 	}
 	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
-		return raw, nil
+		return raw.Clone(), nil
 	}
-	return pretty.Ugly([]byte(raw)), nil // json.Compact would check the syntax again, which takes a third of the time
+	return text(raw), nil // only objects and arrays can have line breaks
 }
 
 // jsonValues reads the values of an input one by one.
@@ -79,8 +86,8 @@ type jsonValues struct {
 	lastLine   int64 // on which the previous value ends
 }
 
-// next returns a value and the line on which it begins, or io.EOF after the last one.
-func (v *jsonValues) next() (json.RawMessage, int64, error) {
+// next returns a value and the line on which it begins, or io.EOF after the last one. The value is valid until the next call.
+func (v *jsonValues) next() (jsontext.Value, int64, error) {
 	v.seen.most = v.decoder.InputOffset() + escaping*int64(v.most) + 64<<10
 	if err := v.passBrackets(); err != nil {
 		return v.fault(err)
@@ -95,7 +102,7 @@ func (v *jsonValues) next() (json.RawMessage, int64, error) {
 		return nil, line, fmt.Errorf("it is not JSON: more text follows a value (%s)", v.instead)
 	}
 	v.lastLine = v.seen.line(end)
-	return raw.Clone(), line, nil
+	return raw, line, nil
 }
 
 // errAfterArray refuses to guess whether several arrays are records or lists of records.
@@ -125,7 +132,7 @@ func (v *jsonValues) passBrackets() error {
 }
 
 // fault explains an error of the decoder, and finds its line.
-func (v *jsonValues) fault(err error) (json.RawMessage, int64, error) {
+func (v *jsonValues) fault(err error) (jsontext.Value, int64, error) {
 	unread := v.decoder.UnreadBuffer()
 	at := v.decoder.InputOffset() + int64(len(unread)-len(bytes.TrimLeft(unread, ", \t\r\n")))
 	switch wrong, syntax := errors.AsType[*jsontext.SyntacticError](err); {
