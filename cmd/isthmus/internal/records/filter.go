@@ -2,7 +2,6 @@ package records
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -13,8 +12,8 @@ import (
 // Filter selects records. A record must meet all conditions, so the zero Filter selects every record.
 type Filter struct {
 	Key      *string
-	Contains []string       // each is in the key, the value or the value of a header
-	Pattern  *regexp.Regexp // matches one of these
+	Contains []string // each is in the key, the value or the value of a header
+	Pattern  *Pattern // matches one of these
 	Where    []Condition
 }
 

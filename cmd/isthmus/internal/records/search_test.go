@@ -7,7 +7,6 @@ import (
 	"io"
 	"math"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -110,6 +109,8 @@ func TestSearch(t *testing.T) {
 	k.must(k.produce(Produce{Topic: "one", Partition: AnyPartition, Input: Input{Format: "json"}},
 		`{"key":"ada","value":{"n":1}} {"key":"adam","value":"Plain","headers":[{"key":"h","value":"trace-7"}]} {"value":{"n":3}} {"key":"ada","value":{"n":4}} {"key":"","value":"e"}`))
 	ada, none := "ada", ""
+	plainInAnyCase, err := ParsePattern("(?i)^plain$")
+	k.must(err)
 	for _, c := range []struct {
 		filter      Filter
 		max         int64
@@ -119,7 +120,7 @@ func TestSearch(t *testing.T) {
 		{Filter{Key: &none}, 0, "4 ", "searched 5 records, found 1\n"},
 		{Filter{Contains: []string{"ada"}}, 2, "0 1 ", "searched 2 records, found 2\n"},
 		{Filter{Contains: []string{"ada", "trace-7"}}, 0, "1 ", "searched 5 records, found 1\n"},
-		{Filter{Pattern: regexp.MustCompile("(?i)^plain$")}, 0, "1 ", "searched 5 records, found 1\n"},
+		{Filter{Pattern: plainInAnyCase}, 0, "1 ", "searched 5 records, found 1\n"},
 		{Filter{Key: &ada, Where: where(t, "n>1")}, 0, "3 ", "searched 5 records, found 1\n"},
 		{Filter{Where: where(t, "n=1", "m=1")}, 0, "", "searched 5 records, found 0\nnote: none of their values is JSON with the field m\n"},
 	} {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -145,7 +144,7 @@ func (s *searchFlags) filter(f *pflag.FlagSet) (filter records.Filter, err error
 		filter.Key = &s.key
 	}
 	if f.Changed("grep") {
-		if filter.Pattern, err = regexp.Compile(s.pattern); err != nil {
+		if filter.Pattern, err = records.ParsePattern(s.pattern); err != nil {
 			return filter, fmt.Errorf("--grep: %w (--contains searches for literal text)", err)
 		}
 	}
