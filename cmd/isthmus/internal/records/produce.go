@@ -55,6 +55,7 @@ const (
 	linger      = 50 * time.Millisecond // as docs/use/clients.md advises
 	stay        = 1 << 20               // bytes of keyless records to write to one partition before moving to the next
 	maxPending  = 64 << 20              // bytes that are sent or wait to be sent
+	maxMerged   = 8 << 20               // bytes of a batch before compression, which each of its readers may hold
 	maxRecords  = 200_000               // records that are pending; each needs about 300 extra bytes
 	deliverIn   = 2 * time.Minute       // Kafka's default delivery.timeout.ms
 	noticeAfter = 5 * time.Second       // without an acknowledgement
@@ -71,23 +72,35 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 	if err != nil {
 		return err
 	}
-	wait := linger
-	if p.Interactive {
-		wait = 0
-	}
-	client, err := brokers.Connect(ctx, p.Brokers, kgo.ClientID("isthmus-produce"),
-		kgo.RecordPartitioner(partitioner{kgo.StickyKeyPartitioner(nil)}), kgo.ProducerBatchCompression(Codecs[p.Compression]),
-		kgo.ProducerLinger(wait), kgo.ProducerBatchMaxBytes(int32(w.most)), kgo.BrokerMaxWriteBytes(int32(max(100<<20, 2*w.most))),
-		kgo.MaxBufferedBytes(max(maxPending, 2*w.most)), kgo.MaxBufferedRecords(maxRecords),
-		// The process ends after a failure and sends nothing again, so giving up is safe. franz-go's own timeout counts from a
-		// record's timestamp, which may be old.
-		kgo.AllowIdempotentProduceCancellation())
+	client, err := brokers.Connect(ctx, p.Brokers, w.options()...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	w.client = client
 	return w.run(ctx, in)
+}
+
+// options are those of the client that writes.
+func (w *writing) options() []kgo.Opt {
+	wait := linger
+	if w.Interactive {
+		wait = 0
+	}
+	options := []kgo.Opt{
+		kgo.ClientID("isthmus-produce"), kgo.RecordPartitioner(partitioner{kgo.StickyKeyPartitioner(nil)}), kgo.ProducerBatchCompression(Codecs[w.Compression]),
+		kgo.ProducerLinger(wait), kgo.ProducerBatchMaxBytes(int32(w.most)), kgo.BrokerMaxWriteBytes(int32(max(100<<20, 2*w.most))),
+		kgo.MaxBufferedBytes(max(maxPending, 2*w.most)), kgo.MaxBufferedRecords(maxRecords),
+		// The process ends after a failure and sends nothing again, so giving up is safe. franz-go's own timeout counts from a
+		// record's timestamp, which may be old.
+		kgo.AllowIdempotentProduceCancellation(),
+	}
+	if w.asSent {
+		// Idempotence allows five batches in flight for a partition, so their size sets its throughput. Batches that wait are merged until
+		// they are full after compression.
+		options = append(options, kgo.StreamingCompression(), kgo.MaxDecompressBatchBytes(max(maxMerged, w.most)))
+	}
+	return options
 }
 
 // begin refuses what it can before anything changes, and then creates the topic if necessary.
@@ -113,11 +126,11 @@ func (p *Produce) begin(ctx context.Context, admin *brokers.Client, in io.Reader
 		}
 		w.missing = false
 	}
-	actual := limits{int32(len(topics[p.Topic].Partitions)), batchLimit(ctx, admin, p.Topic)}
-	if actual == w.limits { // the input has passed them already
+	assumed := w.limits
+	w.limits = topicLimits(ctx, admin, topics[p.Topic])
+	if w.partitions == assumed.partitions && w.most == assumed.most { // the input has passed them already
 		return w, nil
 	}
-	w.limits = actual
 	return w, w.check(ctx, in)
 }
 

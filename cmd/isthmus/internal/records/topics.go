@@ -212,22 +212,25 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 type limits struct {
 	partitions int32
 	most       int // bytes in a batch
+	// asSent means that most is known, and that brokers store batches as they are sent. Then it applies only after compression.
+	asSent bool
 }
 
 const usualBatch, largestBatch = 1_000_012, 256 << 20
 
-// batchLimit returns the size of the largest batch that a topic accepts. If the cluster does not report it, Kafka's default applies.
-func batchLimit(ctx context.Context, client *brokers.Client, name string) int {
-	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)
-	if err != nil {
-		return usualBatch
+// topicLimits returns the limits of a topic. If the cluster does not report the size of its batches, Kafka's default applies.
+func topicLimits(ctx context.Context, client *brokers.Client, t kadm.TopicDetail) limits {
+	l := limits{partitions: int32(len(t.Partitions)), most: usualBatch}
+	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, t.Topic)
+	if most := numberIn(configs, "max.message.bytes", 0); err == nil && most > 0 {
+		l.most, l.asSent = min(most, largestBatch), valueIn(configs, "compression.type") == "producer"
 	}
-	return min(numberIn(configs, "max.message.bytes", usualBatch), largestBatch)
+	return l
 }
 
 // newTopicLimits returns the limits that a topic gets if the cluster creates it. If brokers don't report them, any partition may exist.
 func newTopicLimits(ctx context.Context, client *brokers.Client) limits {
-	assumed := limits{math.MaxInt32, usualBatch}
+	assumed := limits{partitions: math.MaxInt32, most: usualBatch}
 	admin := kadm.NewClient(client.Client)
 	cluster, err := admin.BrokerMetadata(ctx)
 	if err != nil || len(cluster.Brokers) == 0 {
@@ -245,15 +248,21 @@ func newTopicLimits(ctx context.Context, client *brokers.Client) limits {
 
 // numberIn returns a positive number from the configs of one topic or broker.
 func numberIn(configs kadm.ResourceConfigs, key string, otherwise int) int {
-	if len(configs) != 1 || configs[0].Err != nil {
-		return otherwise
-	}
-	for _, c := range configs[0].Configs {
-		if c.Key == key && c.Value != nil {
-			if n, err := units.ParseBytes(*c.Value); err == nil && n > 0 {
-				return int(min(n, math.MaxInt32))
-			}
-		}
+	if n, err := units.ParseBytes(valueIn(configs, key)); err == nil && n > 0 {
+		return int(min(n, math.MaxInt32))
 	}
 	return otherwise
+}
+
+// valueIn returns one of the configs of one topic or broker, or "".
+func valueIn(configs kadm.ResourceConfigs, key string) string {
+	if len(configs) != 1 || configs[0].Err != nil {
+		return ""
+	}
+	for _, c := range configs[0].Configs {
+		if c.Key == key {
+			return c.MaybeValue()
+		}
+	}
+	return ""
 }
