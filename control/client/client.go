@@ -155,6 +155,9 @@ type call func(ctx context.Context, n node, trailer *metadata.MD) error
 // do makes a call, with retries. It logs in first if necessary, and once more if the control plane refuses
 // the token.
 func (c *Client) do(ctx context.Context, method string, r retryPolicy, try call) error {
+	if begin, ok := ctx.Value(whileCallingKey{}).(func() func()); ok {
+		defer begin()()
+	}
 	if !r.changes() {
 		return c.doAs(ctx, nil, method, r, try)
 	}

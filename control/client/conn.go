@@ -38,6 +38,13 @@ func BeforeAccessChange(ctx context.Context, before func(request any) error) con
 	return context.WithValue(ctx, beforeAccessChangeKey{}, before)
 }
 
+type whileCallingKey struct{}
+
+// WhileCalling returns a context in which a client calls begin before it waits for the answer to a command's call, and then what that returns.
+func WhileCalling(ctx context.Context, begin func() (answered func())) context.Context {
+	return context.WithValue(ctx, whileCallingKey{}, begin)
+}
+
 // Invoke makes a call. Errors and metrics name the method without its service.
 func (l leaderConn) Invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
 	if before, ok := ctx.Value(beforeAccessChangeKey{}).(func(any) error); ok && slices.Contains(changesAccess, method) {

@@ -43,7 +43,8 @@ type Operator struct {
 	Watcher Watcher // nil for an operator without a connection
 
 	cmd        *cobra.Command
-	onTerminal bool // Err is one
+	onTerminal bool        // Err is one
+	held       *heldOutput // of an item of RunJob; otherwise nil
 }
 
 // Watcher runs a command's work, and then does what follows from it.
@@ -76,7 +77,12 @@ func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
 func (o *Operator) Flags() *pflag.FlagSet { return o.cmd.Flags() }
 
 // In returns the command's standard input.
-func (o *Operator) In() io.Reader { return o.cmd.InOrStdin() }
+func (o *Operator) In() io.Reader {
+	if o.held != nil { // nobody can answer a question that is held back
+		o.held.release()
+	}
+	return o.cmd.InOrStdin()
+}
 
 // CanAsk reports whether a person sees the command's questions, and types the answers.
 func (o *Operator) CanAsk() bool { return CanAsk(o.cmd) }

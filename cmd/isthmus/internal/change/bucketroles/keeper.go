@@ -60,7 +60,7 @@ func newKeeper(o *cli.Operator) *Keeper {
 func Of(o *cli.Operator) *Keeper {
 	w := watchOf(o)
 	if w.keeper == nil {
-		w.keeper = newKeeper(o)
+		w.keeper = newKeeper(w.o) // o may be that of one item of a job
 	}
 	return w.keeper
 }

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
-	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -82,7 +82,7 @@ func Change(o *cli.Operator, r *controlpb.ChangeMirrorRequest) error {
 
 // AwaitAgents waits for two of the agents' polls. Until an agent learns of a change, it stores objects by the old filter. The control plane
 // refuses those, but a reader's role can get them. So a command that deletes records doesn't go on, or report success, before then.
-func AwaitAgents(o *cli.Operator) { sched.Pause(o.Life, time.Second) }
+func AwaitAgents(o *cli.Operator) { bulk.Pause(o.Life, time.Second) }
 
 // ErrUnseen means that no agent could look at a source. Its text goes before the source's name.
 var ErrUnseen = errors.New("look at")

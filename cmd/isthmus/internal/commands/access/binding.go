@@ -39,7 +39,8 @@ var bindingObject = object[client.Binding]{
 			{"admin", b.Admin}, {"agents", agents}, {"other rights", rightsOfBinding(b)},
 		}
 	},
-	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveBinding(ctx, name) },
+	remove:  func(ctx context.Context, c *client.Client, name string) error { return c.RemoveBinding(ctx, name) },
+	ordered: func(b client.Binding) bool { return b.Admin }, // it may be the caller's
 }
 
 func identityOf(b client.Binding) string {

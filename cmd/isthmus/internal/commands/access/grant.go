@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -36,7 +37,8 @@ var grantObject = object[client.AccessGrant]{
 			{"consumer group", words.OrDash(g.ConsumerGroup)}, {"creates topics", words.YesOrNo(g.Create)}, {"until", grants.UntilOf(g)}, {"accepted", consentOf(g)},
 		}
 	},
-	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },
+	remove:  func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },
+	ordered: func(g client.AccessGrant) bool { return g.Share == controlpb.AllShares }, // its copies go with it
 }
 
 func newGrant() *cobra.Command {

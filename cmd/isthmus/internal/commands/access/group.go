@@ -163,8 +163,8 @@ func newGroupCreate() *cobra.Command {
 		Example: "  isthmus group create prod --roles produce --zones eu-west-1a,eu-west-1b --bytes-in 50MiB",
 	}
 	f.add(cmd.Flags())
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		g := client.AgentGroup{Name: args[0]}
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
+		g := client.AgentGroup{Name: name}
 		if _, err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
@@ -237,13 +237,13 @@ removes the bindings and grants, and closes the roles at the buckets.
 A consumer group stays if the binding of another group allows its name, and in a cluster without bindings.`,
 		Example: "  isthmus group delete analytics",
 	}
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
 		w, err := groupObject.config(ctx, o)
 		if err != nil {
 			return err
 		}
-		g, unknown := groupObject.find(ctx, o, w, args[0])
-		g.Name = args[0] // a group needs no description
+		g, unknown := groupObject.find(ctx, o, w, name)
+		g.Name = name // a group needs no description
 		err = o.Client.RemoveGroup(ctx, g.Name)
 		if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Code == kafka.ResourceNotFound {
 			return cmp.Or(unknown, fmt.Errorf("there is nothing to delete: group %s is listed only while agents, grants or bindings name it", g.Name))

@@ -23,6 +23,8 @@ type object[T any] struct {
 	more   func(client.AccessConfig, T) [][]any
 	remove func(context.Context, *client.Client, string) error
 	left   func(T) string // describes what remains after a deletion; may be nil
+	// ordered is true if it matters which names are deleted before and after an object; may be nil.
+	ordered func(T) bool
 	// guard may refuse a deletion; may be nil.
 	guard func(ctx context.Context, o *cli.Operator, name string) error
 	// implied adds the objects that exist although nobody has created them; may be nil.
@@ -132,26 +134,32 @@ func (n object[T]) deleteCommand(short, example string) *cobra.Command {
 		Use: "delete NAME", Short: short,
 		Example: "  isthmus " + n.what + " delete " + example,
 	}
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForAll(cmd, func(ctx context.Context, o *cli.Operator, names []string) error {
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
-		x, err := n.find(ctx, o, w, args[0])
-		if err != nil {
-			return err
+		ordered := map[string]bool{}
+		for _, x := range n.all(w) {
+			ordered[n.name(x)] = n.ordered != nil && n.ordered(x)
 		}
-		if n.guard != nil {
-			if err := n.guard(ctx, o, args[0]); err != nil {
+		return o.ForEach(ctx, names, func(name string) bool { return ordered[name] }, func(ctx context.Context, o *cli.Operator, name string) error {
+			x, err := n.find(ctx, o, w, name)
+			if err != nil {
 				return err
 			}
-		}
-		if err := n.remove(ctx, o.Client, args[0]); err != nil {
-			return err
-		}
-		if n.left != nil {
-			o.Note("%s", n.left(x))
-		}
-		return n.done(o, "deleted", x)
+			if n.guard != nil {
+				if err := n.guard(ctx, o, name); err != nil {
+					return err
+				}
+			}
+			if err := n.remove(ctx, o.Client, name); err != nil {
+				return err
+			}
+			if n.left != nil {
+				o.Note("%s", n.left(x))
+			}
+			return n.done(o, "deleted", x)
+		})
 	})
 }

@@ -16,11 +16,11 @@ func newConsumerGroupDelete() *cobra.Command {
 		Use: "delete GROUP", Short: "Delete a consumer group that has no members, with its committed offsets",
 		Example: "  isthmus consumer-group delete dashboard",
 	}
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		if err := deleteGroup(ctx, o, args[0]); err != nil {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
+		if err := deleteGroup(ctx, o, name); err != nil {
 			return err
 		}
-		return o.Print(map[string]any{"group": args[0]}, "", [][]any{{"deleted consumer group " + args[0]}})
+		return o.Print(map[string]any{"group": name}, "", [][]any{{"deleted consumer group " + name}})
 	})
 }
 

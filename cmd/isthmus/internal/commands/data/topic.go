@@ -51,7 +51,7 @@ func newTopicCreate() *cobra.Command {
 	retention := addRetentionFlag(cmd)
 	cmd.Flags().StringVar(&share, "share", "", "share of the topic, which can't change later; default: the share named default")
 	listing, contract := shares.AddListingFlags(cmd.Flags(), "topic"), addContractFlags(cmd)
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
 		pairs, err := parsePairs(configs)
 		if err = cmp.Or(err, retention.addTo(pairs), contract.check()); err != nil {
 			return err
@@ -59,13 +59,13 @@ func newTopicCreate() *cobra.Command {
 		if share != "" {
 			pairs[topic.ShareConfig] = share
 		}
-		if err := createTopic(ctx, o, args[0], partitions, pairs); err != nil {
+		if err := createTopic(ctx, o, name, partitions, pairs); err != nil {
 			return err
 		}
-		if err := contract.put(ctx, o, args[0]); err != nil {
-			return fmt.Errorf("%w (the topic exists without these settings: isthmus topic alter %s sets them)", err, args[0])
+		if err := contract.put(ctx, o, name); err != nil {
+			return fmt.Errorf("%w (the topic exists without these settings: isthmus topic alter %s sets them)", err, name)
 		}
-		return listing.PutOfNew(ctx, o, client.ListingChange{Topic: args[0]})
+		return listing.PutOfNew(ctx, o, client.ListingChange{Topic: name})
 	})
 }
 

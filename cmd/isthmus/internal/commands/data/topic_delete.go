@@ -34,29 +34,29 @@ the role jobs soon deletes its records from the bucket. This also works for a to
 	}
 	cmd.Flags().BoolVar(&now, "now", false, "free the records at once, so that the topic can't be restored")
 	cmd.Flags().StringVar(&id, "id", "", "with --now: id of a deleted topic, if several have the name")
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
 		if id != "" && !now {
 			return usage.Error{Err: errors.New("--id names a topic that is already deleted: add --now to free its records")}
 		}
 		if now {
-			if err := o.NeedYes("--now destroys the records of topic " + args[0]); err != nil {
+			if err := o.NeedYes("--now destroys the records of topic " + name); err != nil {
 				return err
 			}
 		}
 		if id != "" {
-			return purgeDeleted(ctx, o, args[0], id)
+			return purgeDeleted(ctx, o, name, id)
 		}
-		gone, err := topics.Delete(ctx, o, args[0])
+		gone, err := topics.Delete(ctx, o, name)
 		if now && errors.Is(err, kerr.UnknownTopicOrPartition) {
-			return purgeDeleted(ctx, o, args[0], "")
+			return purgeDeleted(ctx, o, name, "")
 		}
 		if err != nil {
-			return o.TopicFault(ctx, args[0], err)
+			return o.TopicFault(ctx, name, err)
 		}
 		if now {
-			return purge(ctx, o, args[0], gone)
+			return purge(ctx, o, name, gone)
 		}
-		return printDeleted(ctx, o, args[0], gone)
+		return printDeleted(ctx, o, name, gone)
 	})
 }
 

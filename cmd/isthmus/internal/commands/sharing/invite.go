@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
@@ -181,8 +182,8 @@ group that it created, and closes its roles at the bucket.
 An account that has joined keeps its access, and so does a guest. isthmus revoke GROUP removes all that access, also at the bucket.`,
 		Example: "  isthmus invite delete analytics-fetch-orders",
 	}
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		i, err := findInvitation(ctx, o, args[0])
+	one := func(ctx context.Context, o *cli.Operator, name string) error {
+		i, err := findInvitation(ctx, o, name)
 		if err != nil {
 			return err
 		}
@@ -199,7 +200,41 @@ An account that has joined keeps its access, and so does a guest. isthmus revoke
 			fmt.Fprintf(o.Err, "%s has joined and keeps its access. This revokes all its access, also at the bucket: isthmus revoke %[1]s\n", i.Grant.Group)
 		}
 		return o.Print(map[string]string{"name": i.Name}, "", [][]any{{"deleted invitation " + i.Name}})
+	}
+	return cli.AsOperatorForAll(cmd, func(ctx context.Context, o *cli.Operator, names []string) error {
+		var related map[string]bool
+		if len(names) > 2 { // the first goes alone anyway
+			c, err := reading.Of(ctx, o.Client, reading.Reach, reading.Invitations)
+			if err != nil {
+				return err
+			}
+			related = relatedInvitations(c, names)
+		}
+		return o.ForEach(ctx, names, func(name string) bool { return related[name] }, one)
 	})
+}
+
+// relatedInvitations returns those of some invitations whose removal depends on that of others: the last one of a group takes the group along,
+// and the last reader of a mirror the mirror.
+func relatedInvitations(c reading.Cluster, names []string) map[string]bool {
+	byGroup, related := map[string][]string{}, map[string]bool{}
+	for _, i := range c.Invitations {
+		if slices.Contains(names, i.Name) {
+			byGroup[i.Grant.Group] = append(byGroup[i.Grant.Group], i.Name)
+		}
+	}
+	sharesMirror := map[string]bool{}
+	for _, g := range c.Grants {
+		if _, isMirror := c.Reach.Mirror(g.Topic); isMirror && g.Share != mirrortext.ShareFor(g.Group) {
+			sharesMirror[g.Group] = true
+		}
+	}
+	for group, own := range byGroup {
+		for _, name := range own {
+			related[name] = len(own) > 1 || sharesMirror[group]
+		}
+	}
+	return related
 }
 
 // removeUnused removes the topics of an invitation that nobody has joined with. A group that is in the cluster anyway keeps those that

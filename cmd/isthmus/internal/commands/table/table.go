@@ -111,23 +111,23 @@ field as the records do.`,
 		f.StringArrayVar(&columns, "column", nil, "FIELD=TYPE fixes the type of a field; can be repeated. The types are "+table.Types)
 	})
 	cli.CompleteWith(cmd, "column", cli.Freely)
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) (err error) {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) (err error) {
 		settings := table.Settings{Format: table.Raw, Freshness: table.DefaultFreshness}
 		if err := flags.apply(&settings); err != nil {
 			return err
 		}
 		if !cmd.Flags().Changed("format") {
-			if settings.Format, err = schemas.TableFormat(ctx, o, args[0], table.Raw); err != nil {
+			if settings.Format, err = schemas.TableFormat(ctx, o, name, table.Raw); err != nil {
 				return err
 			}
 		}
 		if settings.Columns, err = chooseTypes(nil, nil, columns); err != nil {
 			return err
 		}
-		if err := o.Client.CreateTable(ctx, args[0], &settings); err != nil {
+		if err := o.Client.CreateTable(ctx, name, &settings); err != nil {
 			return err
 		}
-		t, err := findTable(ctx, o, args[0])
+		t, err := findTable(ctx, o, name)
 		if err != nil {
 			return err
 		}
@@ -186,14 +186,14 @@ func newTableDelete() *cobra.Command {
 --retention has kept longer are lost.`,
 		Example: "  isthmus table delete orders",
 	}
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
 		if err := o.NeedYes("the table may have rows that its topic no longer has"); err != nil {
 			return err
 		}
-		if err := o.Client.DeleteTable(ctx, args[0]); err != nil {
+		if err := o.Client.DeleteTable(ctx, name); err != nil {
 			return err
 		}
-		return o.Print(map[string]string{"topic": args[0]}, "", [][]any{{"deleted table " + args[0]}})
+		return o.Print(map[string]string{"topic": name}, "", [][]any{{"deleted table " + name}})
 	})
 }
 

@@ -294,8 +294,8 @@ or rule with --shared-names can give the name. Its quotas stay.`,
 		Example: "  isthmus user delete alice",
 	}
 	cmd.Flags().StringVar(&group, "group", "", whichUser)
-	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		u, err := findToChange(ctx, o, cmd.Flags(), cli.TypedUser(args[0]), group)
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, name string) error {
+		u, err := findToChange(ctx, o, cmd.Flags(), cli.TypedUser(name), group)
 		if err != nil {
 			return err
 		}
