@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -35,8 +36,29 @@ func (s *GrantsSeen) proto() *controlpb.GrantsSeen {
 	return seen
 }
 
-// ChangeIfUnchanged makes one change of the access config, unless a group's access differs from was. what names the change in an error.
-func (c *Client) ChangeIfUnchanged(ctx context.Context, what string, change *controlpb.WallChange, was *GrantsSeen) error {
-	got, err := controlpb.NewWallsServiceClient(c.conn(onceATerm)).Change(ctx, &controlpb.ChangeRequest{Change: change, Was: was.proto()})
-	return changeError(what, onceATerm, got, err)
+// CheckedChange is a change of the access config that is refused if a group's access differs from Was.
+type CheckedChange struct {
+	What   string // names it in an error
+	Change *controlpb.WallChange
+	Was    *GrantsSeen
+}
+
+// ChangeIfUnchanged makes up to controlpb.MaxCheckedChanges changes in order, in one write. If each expects what the one before leaves, none
+// follows a refused one. It returns how many were made before that.
+func (c *Client) ChangeIfUnchanged(ctx context.Context, changes ...CheckedChange) (made int, _ error) {
+	r := &controlpb.ChangeRequest{Change: changes[0].Change, Was: changes[0].Was.proto()}
+	for _, x := range changes[1:] {
+		r.More, r.MoreWas = append(r.More, x.Change), append(r.MoreWas, x.Was.proto())
+	}
+	got, err := controlpb.NewWallsServiceClient(c.conn(onceATerm)).Change(ctx, r)
+	answers := append([]*controlpb.ChangeResponse{got}, got.GetMore()...)
+	if err == nil && len(answers) != len(changes) {
+		err = fmt.Errorf("the control plane has answered for %d of %d changes", len(answers), len(changes))
+	}
+	for i, x := range changes {
+		if err := changeError(x.What, onceATerm, answers[i], err); err != nil {
+			return i, err
+		}
+	}
+	return len(changes), nil
 }

@@ -3922,10 +3922,12 @@ func (x *JoinToken) GetHost() string {
 }
 
 type ChangeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Change        *WallChange            `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
-	More          []*WallChange          `protobuf:"bytes,2,rep,name=more,proto3" json:"more,omitempty"` // applied after change, in order, even if some of them fail
-	Was           *GrantsSeen            `protobuf:"bytes,3,opt,name=was,proto3" json:"was,omitempty"`   // only without more
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Change *WallChange            `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	More   []*WallChange          `protobuf:"bytes,2,rep,name=more,proto3" json:"more,omitempty"` // applied after change, in order, even if some of them fail
+	Was    *GrantsSeen            `protobuf:"bytes,3,opt,name=was,proto3" json:"was,omitempty"`   // before change
+	// With was, one for each of more, and at most MaxCheckedChanges in all. A leader before rules 18 refuses was with more.
+	MoreWas       []*GrantsSeen `protobuf:"bytes,4,rep,name=more_was,json=moreWas,proto3" json:"more_was,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3977,6 +3979,13 @@ func (x *ChangeRequest) GetMore() []*WallChange {
 func (x *ChangeRequest) GetWas() *GrantsSeen {
 	if x != nil {
 		return x.Was
+	}
+	return nil
+}
+
+func (x *ChangeRequest) GetMoreWas() []*GrantsSeen {
+	if x != nil {
+		return x.MoreWas
 	}
 	return nil
 }
@@ -11603,11 +11612,12 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05roles\x18\x04 \x03(\tR\x05roles\x12\x1f\n" +
 	"\vid_prefixes\x18\x05 \x03(\tR\n" +
 	"idPrefixes\x12\x12\n" +
-	"\x04host\x18\x06 \x01(\tR\x04host\"\xad\x01\n" +
+	"\x04host\x18\x06 \x01(\tR\x04host\"\xe8\x01\n" +
 	"\rChangeRequest\x126\n" +
 	"\x06change\x18\x01 \x01(\v2\x1e.isthmus.control.v1.WallChangeR\x06change\x122\n" +
 	"\x04more\x18\x02 \x03(\v2\x1e.isthmus.control.v1.WallChangeR\x04more\x120\n" +
-	"\x03was\x18\x03 \x01(\v2\x1e.isthmus.control.v1.GrantsSeenR\x03was\"T\n" +
+	"\x03was\x18\x03 \x01(\v2\x1e.isthmus.control.v1.GrantsSeenR\x03was\x129\n" +
+	"\bmore_was\x18\x04 \x03(\v2\x1e.isthmus.control.v1.GrantsSeenR\amoreWas\"T\n" +
 	"\n" +
 	"GrantsSeen\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
@@ -12516,191 +12526,192 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	39,  // 46: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
 	39,  // 47: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
 	45,  // 48: isthmus.control.v1.ChangeRequest.was:type_name -> isthmus.control.v1.GrantsSeen
-	46,  // 49: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	32,  // 50: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	34,  // 51: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	36,  // 52: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	37,  // 53: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	51,  // 54: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	36,  // 55: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
-	41,  // 56: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
-	40,  // 57: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
-	50,  // 58: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
-	157, // 59: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
-	49,  // 60: isthmus.control.v1.WallsResponse.encryption:type_name -> isthmus.control.v1.ShareEncryption
-	54,  // 61: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	59,  // 62: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	66,  // 63: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	64,  // 64: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	158, // 65: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	159, // 66: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	61,  // 67: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	63,  // 68: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	65,  // 69: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	160, // 70: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	61,  // 71: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	27,  // 72: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	69,  // 73: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	70,  // 74: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	31,  // 75: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	35,  // 76: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	32,  // 77: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	30,  // 78: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	161, // 79: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	162, // 80: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	36,  // 81: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	163, // 82: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	62,  // 83: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	80,  // 84: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	77,  // 85: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	164, // 86: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	80,  // 87: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	165, // 88: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	76,  // 89: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	79,  // 90: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	115, // 91: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	105, // 92: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	90,  // 93: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	85,  // 94: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	110, // 95: isthmus.control.v1.StatusResponse.stopped_groups:type_name -> isthmus.control.v1.StoppedGroup
-	166, // 96: isthmus.control.v1.StatusResponse.findings:type_name -> isthmus.control.v1.Finding
-	88,  // 97: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	89,  // 98: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	85,  // 99: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	167, // 100: isthmus.control.v1.ConsumerGroupLag.details:type_name -> isthmus.control.v1.LagDetails
-	152, // 101: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	160, // 102: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	85,  // 103: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	64,  // 104: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	65,  // 105: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	0,   // 106: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 107: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	118, // 108: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 109: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 110: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 111: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	119, // 112: isthmus.control.v1.CompactionRun.erase:type_name -> isthmus.control.v1.NamedOffsets
-	126, // 113: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	127, // 114: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	128, // 115: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	126, // 116: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	125, // 117: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	124, // 118: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
-	7,   // 119: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 120: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 121: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	120, // 122: isthmus.control.v1.CompactedRange.erased:type_name -> isthmus.control.v1.ErasedRecords
-	7,   // 123: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 124: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	130, // 125: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 126: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 127: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	136, // 128: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	130, // 129: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 130: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 131: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	140, // 132: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 133: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 134: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 135: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	130, // 136: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	130, // 137: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	143, // 138: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	146, // 139: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	168, // 140: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
-	2,   // 141: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 142: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 143: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 144: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 145: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 146: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	131, // 147: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	28,  // 148: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	60,  // 149: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	72,  // 150: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	74,  // 151: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	76,  // 152: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	81,  // 153: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	55,  // 154: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	57,  // 155: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	44,  // 156: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	47,  // 157: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	52,  // 158: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	169, // 159: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	170, // 160: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	141, // 161: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	116, // 162: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	121, // 163: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	123, // 164: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	133, // 165: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	135, // 166: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	144, // 167: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	147, // 168: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	149, // 169: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	91,  // 170: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	93,  // 171: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	97,  // 172: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	95,  // 173: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
-	99,  // 174: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	101, // 175: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	103, // 176: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	83,  // 177: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	113, // 178: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	111, // 179: isthmus.control.v1.StatusService.ConfirmStop:input_type -> isthmus.control.v1.ConfirmStopRequest
-	67,  // 180: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	106, // 181: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	138, // 182: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	86,  // 183: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	108, // 184: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 185: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 186: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 187: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 188: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 189: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 190: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	132, // 191: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 192: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	71,  // 193: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	73,  // 194: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	75,  // 195: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	79,  // 196: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	82,  // 197: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	56,  // 198: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	58,  // 199: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	46,  // 200: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	48,  // 201: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	53,  // 202: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	171, // 203: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	172, // 204: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	142, // 205: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	117, // 206: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	122, // 207: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	129, // 208: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	134, // 209: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	137, // 210: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	145, // 211: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	148, // 212: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	150, // 213: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	92,  // 214: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	94,  // 215: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	98,  // 216: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	96,  // 217: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
-	100, // 218: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	102, // 219: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	104, // 220: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	84,  // 221: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	114, // 222: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	112, // 223: isthmus.control.v1.StatusService.ConfirmStop:output_type -> isthmus.control.v1.ConfirmStopResponse
-	68,  // 224: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	107, // 225: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	139, // 226: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	87,  // 227: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	109, // 228: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	185, // [185:229] is the sub-list for method output_type
-	141, // [141:185] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	45,  // 49: isthmus.control.v1.ChangeRequest.more_was:type_name -> isthmus.control.v1.GrantsSeen
+	46,  // 50: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	32,  // 51: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	34,  // 52: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	36,  // 53: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	37,  // 54: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	51,  // 55: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	36,  // 56: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
+	41,  // 57: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
+	40,  // 58: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
+	50,  // 59: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
+	157, // 60: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
+	49,  // 61: isthmus.control.v1.WallsResponse.encryption:type_name -> isthmus.control.v1.ShareEncryption
+	54,  // 62: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	59,  // 63: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	66,  // 64: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	64,  // 65: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	158, // 66: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	159, // 67: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	61,  // 68: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	63,  // 69: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	65,  // 70: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	160, // 71: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	61,  // 72: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	27,  // 73: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	69,  // 74: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	70,  // 75: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	31,  // 76: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	35,  // 77: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	32,  // 78: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	30,  // 79: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	161, // 80: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	162, // 81: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	36,  // 82: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	163, // 83: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	62,  // 84: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	80,  // 85: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	77,  // 86: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	164, // 87: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	80,  // 88: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	165, // 89: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	76,  // 90: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	79,  // 91: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	115, // 92: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	105, // 93: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	90,  // 94: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	85,  // 95: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	110, // 96: isthmus.control.v1.StatusResponse.stopped_groups:type_name -> isthmus.control.v1.StoppedGroup
+	166, // 97: isthmus.control.v1.StatusResponse.findings:type_name -> isthmus.control.v1.Finding
+	88,  // 98: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	89,  // 99: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	85,  // 100: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	167, // 101: isthmus.control.v1.ConsumerGroupLag.details:type_name -> isthmus.control.v1.LagDetails
+	152, // 102: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	160, // 103: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	85,  // 104: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	64,  // 105: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	65,  // 106: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	0,   // 107: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 108: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	118, // 109: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 110: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 111: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 112: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	119, // 113: isthmus.control.v1.CompactionRun.erase:type_name -> isthmus.control.v1.NamedOffsets
+	126, // 114: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	127, // 115: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	128, // 116: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	126, // 117: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	125, // 118: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	124, // 119: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
+	7,   // 120: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 121: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 122: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	120, // 123: isthmus.control.v1.CompactedRange.erased:type_name -> isthmus.control.v1.ErasedRecords
+	7,   // 124: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 125: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	130, // 126: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 127: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 128: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	136, // 129: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	130, // 130: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 131: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 132: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	140, // 133: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 134: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 135: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 136: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	130, // 137: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	130, // 138: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	143, // 139: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	146, // 140: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	168, // 141: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
+	2,   // 142: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 143: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 144: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 145: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 146: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 147: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	131, // 148: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	28,  // 149: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	60,  // 150: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	72,  // 151: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	74,  // 152: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	76,  // 153: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	81,  // 154: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	55,  // 155: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	57,  // 156: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	44,  // 157: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	47,  // 158: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	52,  // 159: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	169, // 160: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	170, // 161: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	141, // 162: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	116, // 163: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	121, // 164: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	123, // 165: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	133, // 166: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	135, // 167: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	144, // 168: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	147, // 169: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	149, // 170: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	91,  // 171: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	93,  // 172: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	97,  // 173: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	95,  // 174: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
+	99,  // 175: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	101, // 176: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	103, // 177: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	83,  // 178: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	113, // 179: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	111, // 180: isthmus.control.v1.StatusService.ConfirmStop:input_type -> isthmus.control.v1.ConfirmStopRequest
+	67,  // 181: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	106, // 182: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	138, // 183: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	86,  // 184: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	108, // 185: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 186: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 187: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 188: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 189: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 190: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 191: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	132, // 192: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 193: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	71,  // 194: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	73,  // 195: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	75,  // 196: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	79,  // 197: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	82,  // 198: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	56,  // 199: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	58,  // 200: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	46,  // 201: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	48,  // 202: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	53,  // 203: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	171, // 204: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	172, // 205: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	142, // 206: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	117, // 207: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	122, // 208: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	129, // 209: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	134, // 210: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	137, // 211: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	145, // 212: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	148, // 213: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	150, // 214: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	92,  // 215: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	94,  // 216: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	98,  // 217: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	96,  // 218: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
+	100, // 219: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	102, // 220: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	104, // 221: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	84,  // 222: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	114, // 223: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	112, // 224: isthmus.control.v1.StatusService.ConfirmStop:output_type -> isthmus.control.v1.ConfirmStopResponse
+	68,  // 225: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	107, // 226: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	139, // 227: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	87,  // 228: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	109, // 229: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	186, // [186:230] is the sub-list for method output_type
+	142, // [142:186] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }

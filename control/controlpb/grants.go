@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// MaxCheckedChanges is how many changes of a request may name the grants that they expect. Each makes every node read all of a group's.
+const MaxCheckedChanges = 64
+
 // DigestOfGrants returns the digest for GrantsSeen. An offer stands for the grant with its name. The log has such digests, so the method
 // must not change.
 func DigestOfGrants(all []*Grant) []byte {

@@ -24,8 +24,11 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 		return nil, err
 	}
 	changes := append([]*controlpb.WallChange{r.GetChange()}, r.GetMore()...)
-	if r.GetWas() != nil && len(changes) > 1 {
-		return nil, fmt.Errorf("%w: a change that depends on a group's grants must come alone", errInvalid)
+	was := make([]*controlpb.GrantsSeen, len(changes))
+	if r.GetWas() != nil || len(r.GetMoreWas()) > 0 {
+		if was = append([]*controlpb.GrantsSeen{r.GetWas()}, r.GetMoreWas()...); len(was) != len(changes) || len(was) > controlpb.MaxCheckedChanges {
+			return nil, fmt.Errorf("%w: if one change depends on a group's grants, all must, and there may be %d", errInvalid, controlpb.MaxCheckedChanges)
+		}
 	}
 	own, err := s.limitToOwner(ctx, rights, changes)
 	if err != nil {
@@ -41,7 +44,7 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	}
 	var results []control.Result
 	for part := range slices.Chunk(changes, changesAtOnce) {
-		some, err := s.propose(ctx, who, own, part, r.GetWas())
+		some, err := s.propose(ctx, who, own, part, was[len(results):])
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +57,7 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	return answer, nil
 }
 
-func (s *service) propose(ctx context.Context, who access.Caller, own []string, changes []*controlpb.WallChange, was *controlpb.GrantsSeen) ([]control.Result, error) {
+func (s *service) propose(ctx context.Context, who access.Caller, own []string, changes []*controlpb.WallChange, was []*controlpb.GrantsSeen) ([]control.Result, error) {
 	var member []string
 	s.node.Peek(func(st *control.State) { member = st.MemberFor(st.Rights(who)) })
 	commands := make([]*controlpb.Command, len(changes))
@@ -64,7 +67,7 @@ func (s *service) propose(ctx context.Context, who access.Caller, own []string, 
 			return nil, fmt.Errorf("create a gossip key: %w", err)
 		}
 		commands[i] = &controlpb.Command{Op: &controlpb.Command_ChangeWalls{
-			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: identityOf(who), GossipKey: key, Own: own, Member: member, Was: was},
+			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: identityOf(who), GossipKey: key, Own: own, Member: member, Was: was[i]},
 		}}
 	}
 	results, err := s.proposeChanges(ctx, commands)

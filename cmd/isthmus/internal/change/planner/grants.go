@@ -192,7 +192,8 @@ func (p *Plan) changeGrant(phase int, text, name string, change *controlpb.WallC
 			}
 		}
 		err := p.O.Within(func(ctx context.Context) error {
-			return p.O.Client.ChangeIfUnchanged(ctx, "change grant "+name, change, p.expected())
+			_, err := p.O.Client.ChangeIfUnchanged(ctx, client.CheckedChange{What: "change grant " + name, Change: change, Was: p.expected()})
+			return err
 		})
 		if err == nil {
 			done()
