@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -28,28 +30,73 @@ var errTooMany = errors.New("too many records")
 
 // keepLatest removes the records of each partition that are superseded by a later one with the same key, and old tombstones.
 func (c *compaction) keepLatest(ctx context.Context, runs []Run) error {
+	for len(runs) > 0 {
+		n := c.readTogether(runs)
+		if err := c.keepLatestIn(ctx, runs[:n]); err != nil {
+			return err
+		}
+		runs = runs[n:]
+	}
+	return nil
+}
+
+// readTogether returns how many of the next partitions are read at once, at least one. Small ones mostly are in the same segments.
+func (c *compaction) readTogether(runs []Run) int {
+	var bytes, records int64
+	for n := range runs {
+		for i := range runs[n].Locations {
+			bytes, records = bytes+int64(runs[n].Locations[i].Length), records+int64(runs[n].Locations[i].Records)
+		}
+		if bytes > c.w.cfg.Memory/8 || records > minRecords {
+			return max(n, 1)
+		}
+	}
+	return len(runs)
+}
+
+// keepLatestIn compacts one partition, or several that fit into memory together.
+func (c *compaction) keepLatestIn(ctx context.Context, runs []Run) error {
+	var all []*keyed
 	for i := range runs {
 		k, err := c.keys(ctx, &runs[i])
-		if errors.Is(err, errTooMany) { // the others must not wait for it
+		switch {
+		case errors.Is(err, errTooMany): // the others must not wait for it
 			c.w.deps.Log.Error("a partition is not compacted: give the agents with the role jobs more --memory", "partition", runs[i].Partition.String(), "error", err)
 			c.Partitions = append(c.Partitions, Partition{Partition: runs[i].Partition, TooLarge: true})
-			continue
-		}
-		if err == nil {
-			err = k.find(ctx)
-		}
-		if err == nil {
-			err = k.write(ctx)
-		}
-		if err != nil {
+		case err != nil:
 			return fmt.Errorf("partition %s: %w", runs[i].Partition, err)
+		default:
+			all = append(all, k)
 		}
-		done := Partition{Partition: runs[i].Partition, Unreadable: k.unreadable}
-		if !k.missed {
-			done.End, done.Removed, done.Tombstones = k.inputs[len(k.inputs)-1].End(), runs[i].Tombstones, k.tombstonesLeft()
-		}
-		c.Partitions = append(c.Partitions, done)
 	}
+	if len(all) > 1 {
+		var inputs []*input
+		for _, k := range all {
+			k.shared, inputs = true, append(inputs, toGet(k.inputs)...)
+		}
+		inputs = slices.DeleteFunc(inputs, func(in *input) bool { return in.bad })
+		c.w.sched.Wait(context.Background(), sched.Never, c.getAll(ctx, inputs, nil)) // a partition reads again what has failed
+	}
+	for _, k := range all {
+		if err := k.compact(ctx); err != nil {
+			return fmt.Errorf("partition %s: %w", k.run.Partition, err)
+		}
+	}
+	return nil
+}
+
+func (k *keyed) compact(ctx context.Context) error {
+	if err := k.find(ctx); err != nil {
+		return err
+	}
+	if err := k.write(ctx); err != nil {
+		return err
+	}
+	done := Partition{Partition: k.run.Partition, Unreadable: k.unreadable}
+	if !k.missed {
+		done.End, done.Removed, done.Tombstones = k.inputs[len(k.inputs)-1].End(), k.run.Tombstones, k.tombstonesLeft()
+	}
+	k.Partitions = append(k.Partitions, done)
 	return nil
 }
 
@@ -61,6 +108,7 @@ type keyed struct {
 	inputs []input
 	room   int64 // for the bytes of a part
 	held   bool  // all inputs fit into memory, and are read once
+	shared bool  // their bytes share memory with those of other partitions, which the output must not keep
 
 	records    int64  // in all inputs
 	clean      int64  // before this record, no key has two
@@ -236,6 +284,9 @@ func (k *keyed) retain(in *input) (data []byte, records uint32) {
 	})
 	if whole {
 		data = in.data
+	}
+	if whole && k.shared {
+		data = slices.Clone(data)
 	}
 	return data, records
 }

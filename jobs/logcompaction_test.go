@@ -352,3 +352,59 @@ func TestABatchWhoseKeysCantBeReadIsReported(t *testing.T) {
 		t.Errorf("unreadable: %v, from record %d on", s.unreadable, s.unread)
 	}
 }
+
+// TestSmallPartitionsShareRequests compares partitions that are read together with each of them alone.
+func TestSmallPartitionsShareRequests(t *testing.T) {
+	const partitions, segments = 50, 3
+	b, runs := newFixture(t), make([]Run, partitions)
+	for s := range uint64(segments) {
+		o := segment.Object{Share: "default", Group: "prod", ID: segment.ID{Incarnation: 1, Session: 2, Sequence: s + 1}}
+		builder := segment.NewBuilder("main", "default")
+		for p := range partitions {
+			pairs := []recordtest.Pair{{Key: fmt.Sprint(p, s), Value: "stays"}, {Key: fmt.Sprint(int(s) % (1 + p%segments)), Value: fmt.Sprint(p, s)}}
+			builder.Add(topic.Partition{Index: int32(p)}, recordtest.Batch(recordtest.Options{Pairs: pairs}))
+		}
+		sealed, err := builder.Finish(o.ID)
+		if err == nil {
+			err = b.storeSegment(o, &sealed)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for p, row := range sealed.Manifest.Rows {
+			l := segment.Location{Partition: row.Partition, Base: topic.Offset(2 * s), Records: 2, Epoch: 1, Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length}
+			segmenttest.GiveKey(&l, segmenttest.Secret(o.ID))
+			runs[p].Partition, runs[p].Locations = row.Partition, append(runs[p].Locations, l)
+		}
+	}
+	compact := func(runs []Run) (extents []string) {
+		task := Task{Number: 1, Encrypt: true, Kind: LogCompaction, Share: "default", Runs: runs, Output: segment.Object{Share: "default", Group: "maintenance"}}
+		task.Output.ID = segment.ID{Incarnation: 1, Session: 5, Sequence: segment.FirstTask + 1}
+		got, err := b.worker.compact(t.Context(), b.stores["default"], task)
+		if err != nil || len(got.Ranges) != len(runs) || len(got.Partitions) != len(runs) {
+			t.Fatalf("%+v, %v", got, err)
+		}
+		for i, run := range runs {
+			l := keptLog{b: b, locations: slices.Clone(run.Locations)}
+			l.apply(t, &Compacted{Outputs: got.Outputs, Ranges: got.Ranges[i : i+1]})
+			data, err := b.bytesOf(&l.locations[0])
+			if err != nil {
+				t.Fatal(err)
+			}
+			extents = append(extents, fmt.Sprintf("%#v %x", got.Partitions[i], data))
+		}
+		return extents
+	}
+	var alone []string
+	for p := range runs {
+		alone = append(alone, compact(runs[p:p+1])...)
+	}
+	for memory, most := range map[int64]int{512 << 20: segments, 32 << 10: partitions} {
+		b.worker.cfg.Memory, b.stores["default"].asked = memory, nil
+		together := compact(runs)
+		reads := slices.DeleteFunc(b.stores["default"].asked, func(request string) bool { return !strings.Contains(request, "/prod/") })
+		if !slices.Equal(together, alone) || len(reads) < segments || len(reads) > most {
+			t.Errorf("with %d bytes, after %d reads:\n%q, alone:\n%q", memory, len(reads), together, alone)
+		}
+	}
+}

@@ -96,7 +96,11 @@ const (
 
 // read starts reading the inputs of a part, into buffer as far as they fit.
 func (r *reader) read(ctx context.Context, part []input, buffer []byte) (ready chan struct{}) {
-	var all []*input
+	return r.getAll(ctx, toGet(part), buffer)
+}
+
+// toGet returns the inputs whose bytes must come from the bucket, and gives markers theirs.
+func toGet(part []input) (all []*input) {
 	for i := range part {
 		switch in := &part[i]; {
 		case in.marker != nil:
@@ -105,6 +109,11 @@ func (r *reader) read(ctx context.Context, part []input, buffer []byte) (ready c
 			all = append(all, in)
 		}
 	}
+	return all
+}
+
+// getAll starts the requests for some inputs.
+func (r *reader) getAll(ctx context.Context, all []*input, buffer []byte) (ready chan struct{}) {
 	slices.SortStableFunc(all, func(a, b *input) int {
 		return cmp.Or(cmp.Compare(a.Object.ID.Session, b.Object.ID.Session), cmp.Compare(a.Object.ID.Sequence, b.Object.ID.Sequence), cmp.Compare(a.Position, b.Position))
 	})
@@ -153,10 +162,16 @@ func (r *reader) get(ctx context.Context, inputs []*input) {
 		})
 	})
 	err = r.deniedOrGone(ctx, segment.Key(r.w.deps.Cluster, first.Object), err)
+	wanted := int64(0)
+	for _, in := range inputs {
+		wanted += int64(in.Length)
+	}
 	for _, in := range inputs {
 		if in.err = err; err == nil {
 			at := int64(in.Position) - from
-			in.data = b[at : at+int64(in.Length) : at+int64(in.Length)]
+			if in.data = b[at : at+int64(in.Length) : at+int64(in.Length)]; 2*wanted < to-from { // no budget counts the gaps
+				in.data = slices.Clip(slices.Clone(in.data))
+			}
 			in.err = in.Encryption.Apply(in.data, int64(in.Position))
 		}
 	}
