@@ -156,7 +156,9 @@ func grepIgnoringCase(ctx context.Context, e *Env, _ System) (Sample, error) {
 			want := c.having(search.finds)
 			compareCPU(figures, search.name,
 				func() spent { return c.expect(ctx, want, "orders", "--grep", search.pattern) },
-				func() spent { return c.expect(ctx, want, "orders", "--grep", "(?i)"+strings.ToUpper(search.pattern[:4])+search.pattern[4:]) })
+				func() spent {
+					return c.expect(ctx, want, "orders", "--grep", "(?i)"+strings.ToUpper(search.pattern[:4])+search.pattern[4:])
+				})
 		}
 		return figures
 	})

@@ -26,7 +26,7 @@ func (w *Worker) attemptLong(ctx context.Context, size int64, request func(conte
 		limited, cancel := w.sched.Timeout(ctx, w.cfg.RequestTimeout+time.Duration(size/minTransferRate)*time.Second)
 		err = request(limited)
 		cancel()
-		if err == nil || final(err) || ctx.Err() != nil {
+		if err == nil || final(err) || ctx.Err() != nil || n == w.cfg.Attempts-1 {
 			return err
 		}
 		if !sched.Sleep(ctx, w.sched, sched.Jitter(w.sched, time.Second<<n)) {
@@ -85,6 +85,15 @@ func (p *pace) request(ctx context.Context, send func() error) error {
 	return err
 }
 
+// withToken calls f while it holds one of some tokens.
+func (w *Worker) withToken(ctx context.Context, tokens chan struct{}, f func() error) error {
+	if w.sched.Wait(ctx, sched.Never, tokens) != 0 {
+		return objstore.ContextError(ctx)
+	}
+	defer sched.Signal(tokens)
+	return f()
+}
+
 // parallel is how many requests a task sends at the same time: few while clients use the agent.
 func (w *Worker) parallel() int {
 	if w.deps.Busy != nil && w.deps.Busy() {
@@ -94,7 +103,10 @@ func (w *Worker) parallel() int {
 }
 
 // each calls f for all numbers below n, several at a time.
-func (w *Worker) each(n int, f func(i int)) {
+func (w *Worker) each(n int, f func(i int)) { w.eachWith(w.parallel(), n, f) }
+
+// eachWith does the same with a given number of goroutines.
+func (w *Worker) eachWith(parallel, n int, f func(i int)) {
 	var mu sync.Mutex
 	next := 0
 	take := func() int {
@@ -103,7 +115,7 @@ func (w *Worker) each(n int, f func(i int)) {
 		next++
 		return next - 1
 	}
-	parallel := min(w.parallel(), n)
+	parallel = min(parallel, n)
 	ended := make(chan struct{}, parallel)
 	for range parallel {
 		w.sched.Go(func() {

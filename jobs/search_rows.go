@@ -67,6 +67,7 @@ func (w *Worker) searchRows(ctx context.Context, t *search.Task, m *search.Match
 	}
 	s := &rowSearch{task: t, matcher: m, at: map[int32]int{}}
 	s.place = iceberg.Place{Store: retrying{reader: &reader{w: w, store: store, pace: pace{w: w}}}, Prefix: t.Table.Prefix, URL: t.Table.Location}
+	s.place.Transfers = iceberg.NewTransfers(w.sched, 0, min(w.tableMemory(), 2*maxSearchRead))
 	opened, err := iceberg.Open(ctx, &s.place, t.Table.Pointer)
 	if err != nil {
 		return nil, err
@@ -140,6 +141,7 @@ func (s *rowSearch) choose(files []iceberg.DataFile, limit int64) []iceberg.Data
 func (s *rowSearch) read(ctx context.Context, files []iceberg.DataFile) error {
 	s.found, s.keyBytes, s.full, s.lost = nil, 0, false, make([]offsets.Set, len(s.next))
 	s.present, s.ranges = make([][][2]int64, len(s.next)), 0
+	defer s.place.ReadAhead(ctx, files)()
 	for i := range files {
 		if _, some := s.start(&files[i]); !some {
 			continue

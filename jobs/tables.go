@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/columns"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
@@ -60,51 +61,73 @@ const tablePhase = 10 * time.Minute
 var errOverdue = errors.New("the task is too old to store files: the agent was frozen, or its clock was set forward")
 
 // writeTables does the work for each table. One that fails doesn't affect the others.
-func (w *Worker) writeTables(ctx context.Context, t *table.Task, deadline time.Time) (results []table.Result) {
+//
+// Tables wait for the bucket at the same time, but only one at a time converts or rewrites rows, because that takes a core and most of the
+// memory.
+func (w *Worker) writeTables(ctx context.Context, t *table.Task, deadline time.Time) []table.Result {
 	store, noStore := w.deps.Stores(ctx, t.Share)
-	in := &reader{w: w, store: store, pace: pace{w: w}}
-	var jobs []*tableJob
-	var phase time.Duration // when erasing began, then appending, and then rewriting
-	late := func() bool { return w.sched.Now()-phase >= tablePhase }
-	sweepable := maxSwept
-	for i := range t.Tables {
-		j := &tableJob{Work: &t.Tables[i], w: w, in: in, share: t.Share, now: t.Time, err: noStore, late: late, deadline: deadline}
-		if j.err == nil {
-			j.err = j.begin(ctx, &sweepable)
+	task := &tablesTask{
+		w: w, in: &reader{w: w, store: store, pace: pace{w: w}}, deleter: w.newDeleter(store), share: t.Share, now: t.Time, turn: sched.Tokens(1),
+	}
+	files, transfers := retrying{task.in, deadline}, iceberg.NewTransfers(w.sched, w.tableMemory()/2, w.tableMemory())
+	jobs := make([]*tableJob, len(t.Tables))
+	for i := range jobs {
+		j := &tableJob{Work: &t.Tables[i], tablesTask: task, err: noStore}
+		j.place, jobs[i] = iceberg.Place{Store: files, Prefix: j.Prefix, URL: j.Location, NewID: j.newID, Transfers: transfers}, j
+	}
+	w.eachTable(ctx, jobs, committingTables, (*tableJob).begin)
+	w.eachTable(ctx, toSweep(jobs), readingTables, (*tableJob).tryToSweep)
+	task.phase = w.sched.Now()
+	w.eachTable(ctx, jobs, readingTables, (*tableJob).erase)
+	task.phase = w.sched.Now()
+	w.appendRecords(ctx, task.in, jobs)
+	task.phase = w.sched.Now()
+	w.eachTable(ctx, jobs, readingTables, (*tableJob).tryToMaintain) // before any promotion, so that no trim waits for one
+	w.eachTable(ctx, jobs, readingTables, (*tableJob).tryToPromote)
+	results := make([]table.Result, len(jobs))
+	for i, j := range jobs {
+		if results[i] = j.end(); results[i].Fault != "" && ctx.Err() == nil {
+			w.deps.Log.Error("table failed and will be retried", "share", t.Share, "topic", j.Topic, "error", results[i].Fault)
 		}
-		jobs = append(jobs, j)
-	}
-	phase = w.sched.Now()
-	for _, j := range jobs {
-		j.erase(ctx)
-	}
-	phase = w.sched.Now()
-	w.appendRecords(ctx, in, jobs)
-	phase = w.sched.Now()
-	for _, j := range jobs { // before any promotion, so that no trim waits for one
-		j.tryToMaintain(ctx)
-	}
-	for _, j := range jobs {
-		r := j.end(ctx)
-		if r.Fault != "" && ctx.Err() == nil {
-			w.deps.Log.Error("table failed and will be retried", "share", t.Share, "topic", j.Topic, "error", r.Fault)
-		}
-		results = append(results, r)
 	}
 	return results
 }
 
+// committingTables is how many tables are opened or committed at a time, and readingTables how many read their files ahead.
+const committingTables, readingTables = 64, 16
+
+// eachTable runs a step for several tables at a time, except those that have failed. Clients of the agent don't lower that number,
+// because tables must keep their freshness, and most of their requests are small.
+func (w *Worker) eachTable(ctx context.Context, jobs []*tableJob, most int, step func(*tableJob, context.Context)) {
+	for _, j := range jobs {
+		most = min(most, int(max(2*w.tableMemory()/iceberg.CommitMemory(j.Pointer), 1)))
+	}
+	w.eachWith(most, len(jobs), func(i int) {
+		if jobs[i].err == nil {
+			step(jobs[i], ctx)
+		}
+	})
+}
+
+// tablesTask is what the tables of a task share.
+type tablesTask struct {
+	w       *Worker
+	in      *reader
+	deleter *deleter
+	share   string
+	now     int64
+	phase   time.Duration // when erasing began, then appending, and then rewriting
+	turn    chan struct{} // has a token while no table reads the rows of its files
+}
+
+// late reports whether the task has spent tablePhase on erasing, on appending, or on rewriting.
+func (t *tablesTask) late() bool { return t.w.sched.Now()-t.phase >= tablePhase }
+
 // tableJob does the work for one table.
 type tableJob struct {
 	*table.Work
-	w     *Worker
-	in    *reader
-	share string
-	now   int64
-	late  func() bool // the task has spent tablePhase on erasing, on appending, or on rewriting
+	*tablesTask
 	place iceberg.Place
-
-	deadline time.Time // for storing files, by the wall clock
 
 	table  *iceberg.Table // after the commits so far
 	result table.Result   // of the steps that have succeeded
@@ -115,30 +138,22 @@ type tableJob struct {
 	eraser
 }
 
-// maxSwept is after how many snapshots a task sweeps no further table. A sweep reads two files for each, and all tables wait for it.
-const maxSwept = 1000
-
-// begin opens the table, and deletes and finds garbage. It must list the files before the task stores any.
-func (j *tableJob) begin(ctx context.Context, sweepable *int) (err error) {
-	j.place = iceberg.Place{Store: retrying{j.in, j.deadline}, Prefix: j.Prefix, URL: j.Location, NewID: j.newID}
+// begin deletes garbage, and opens the table.
+func (j *tableJob) begin(ctx context.Context) {
 	if j.Purge {
-		return j.purge(ctx)
+		j.err = j.purge(ctx)
+		return
 	}
 	if err := j.deleteGarbage(ctx); err != nil {
 		j.faults = append(j.faults, err)
 	}
 	j.table = iceberg.New(&j.place, j.UUID)
 	if j.Pointer != "" {
-		if j.table, err = iceberg.Open(ctx, &j.place, j.Pointer); errors.Is(err, objstore.ErrNotFound) {
-			return fmt.Errorf("%w (if the cluster was restored from an old backup, delete the table and create it again)", err)
-		} else if err != nil {
-			return err
+		if j.table, j.err = iceberg.Open(ctx, &j.place, j.Pointer); errors.Is(j.err, objstore.ErrNotFound) {
+			j.err = fmt.Errorf("%w (if the cluster was restored from an old backup, delete the table and create it again)", j.err)
 		}
-	}
-	if j.Sweep && *sweepable > 0 {
-		*sweepable -= j.table.Snapshots()
-		if err := j.sweep(ctx); err != nil {
-			j.faults = append(j.faults, err)
+		if j.err != nil {
+			return
 		}
 	}
 	j.converter = columns.NewConverter(&j.Settings, j.table.Schema(), j.w.deps.Schemas)
@@ -148,7 +163,12 @@ func (j *tableJob) begin(ctx context.Context, sweepable *int) (err error) {
 		j.converter.Topic = j.w.deps.TopicSchemas(j.Topic, j.TopicID)
 	}
 	j.partitions, j.eraser = slices.Clone(j.Partitions), newEraser(j.Erasures)
-	return nil
+}
+
+// inTurn calls f, which reads the rows of some files, while no other table does so. The others needn't wait while these files arrive.
+func (j *tableJob) inTurn(ctx context.Context, files []iceberg.DataFile, f func() error) error {
+	j.place.Await(files)
+	return j.w.withToken(ctx, j.turn, f)
 }
 
 // newID returns the unique part of a file's name. Without random bytes, the job fails before it reports any name.
@@ -194,7 +214,7 @@ func describeColumns(schema iceberg.Schema) (all []table.Column) {
 
 // tryToMaintain lets the job go on if maintenance fails, because new rows may wait for a promotion that doesn't need the same files.
 func (j *tableJob) tryToMaintain(ctx context.Context) {
-	if j.err != nil || j.Purge {
+	if j.Purge {
 		return
 	}
 	before := slices.Clone(j.partitions)
@@ -204,13 +224,15 @@ func (j *tableJob) tryToMaintain(ctx context.Context) {
 	}
 }
 
-// end promotes the table's columns, and returns the result.
-func (j *tableJob) end(ctx context.Context) table.Result {
-	if j.err == nil {
-		if err := j.promote(ctx); err != nil {
-			j.err = fmt.Errorf("new rows wait for a change of type: %w", err)
-		}
+func (j *tableJob) tryToPromote(ctx context.Context) {
+	if err := j.promote(ctx); err != nil {
+		j.err = fmt.Errorf("new rows wait for a change of type: %w", err)
 	}
+}
+
+// end returns the result. No file is stored after it.
+func (j *tableJob) end() table.Result {
+	j.place.Close()
 	r := j.result
 	r.Number, r.FromPointer, r.Garbage = j.Number, j.Pointer, r.Garbage[:min(len(r.Garbage), table.MaxGarbage)]
 	r.Erasures = j.erasuresAfter()

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,32 +29,33 @@ const (
 type appender struct {
 	partitions []table.Partition // with the rows that the job has made
 	stopped    map[int32]bool    // partitions with a location that can't be read
+	unread     []input
 	converter  *columns.Converter
 	writer     *iceberg.Writer // nil until there is a row
 	rows       []iceberg.Row   // that wait for the converter
 	rowBytes   int
+	added      []iceberg.DataFile
 	held       *heldRows // nil if no column has a successor
 }
 
-// tableMemory is the size of the segments that are read at once, and of the files that are being written. Two such parts and the
-// files take less than half of what a compaction may have.
+// tableMemory is the size of the segments or files that are read at once, and of the files that are being written. Two such parts, those
+// files, and half as much on its way to the bucket take less than half of what a compaction may have.
 func (w *Worker) tableMemory() int64 { return max(w.cfg.Memory/8, 1<<20) }
 
-// appendRecords reads the new records of all tables, and commits each table when it has its last one. Tables whose records fit into
-// memory together share the requests for their segments.
+// appendRecords turns the new records into files, table by table, and then commits them. Tables whose records fit into memory together
+// share the requests for their segments.
 func (w *Worker) appendRecords(ctx context.Context, in *reader, jobs []*tableJob) {
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *tableJob) bool { return j.Purge })
+	w.eachTable(ctx, jobs, committingTables, func(j *tableJob, ctx context.Context) { j.unread = j.inputs(ctx) })
 	var all []input
 	jobOf := map[topic.ID]*tableJob{}
 	for _, j := range jobs {
-		if j.err == nil && !j.Purge {
-			jobOf[j.TopicID] = j
-			all = append(all, j.inputs(ctx)...)
-		}
+		jobOf[j.TopicID], all, j.unread = j, append(all, j.unread...), nil
 	}
 	var current *tableJob
 	err := in.each(ctx, parts(all, w.tableMemory()), func(x *input) error {
 		if j := jobOf[x.Partition.Topic]; j != current {
-			current.commitRows(ctx)
+			current.endFiles(ctx)
 			current = j
 		}
 		if current.err == nil {
@@ -62,12 +64,17 @@ func (w *Worker) appendRecords(ctx context.Context, in *reader, jobs []*tableJob
 		x.data = nil
 		return nil
 	})
-	for _, j := range jobs {
-		if err != nil {
+	if err != nil {
+		for _, j := range jobs {
 			j.err = err
 		}
-		j.commitRows(ctx)
 	}
+	current.endFiles(ctx)
+	w.eachTable(ctx, jobs, committingTables, func(j *tableJob, ctx context.Context) {
+		if err := j.append(ctx); err != nil {
+			j.err = err
+		}
+	})
 }
 
 // inputs returns the locations to read. It moves the table past records that the topic no longer has.
@@ -222,28 +229,24 @@ func (j *tableJob) writeRows(ctx context.Context) error {
 	return err
 }
 
-// commitRows commits the new rows, once. j may be nil.
-func (j *tableJob) commitRows(ctx context.Context) {
-	if j == nil || j.stopped == nil {
+// endFiles ends the files with the new rows, so that the next table can have the memory. j may be nil.
+func (j *tableJob) endFiles(ctx context.Context) {
+	if j == nil {
 		return
 	}
-	if j.err == nil {
-		if err := j.append(ctx); err != nil {
-			j.err = err
-		}
+	err := j.err
+	if err == nil {
+		err = j.writeRows(ctx)
 	}
-	j.stopped, j.writer, j.rows = nil, nil, nil
+	if err == nil && j.writer != nil {
+		j.added, err = j.writer.Flush(ctx)
+	}
+	j.err, j.writer, j.rows = cmp.Or(err, j.err), nil, nil
 }
 
+// append commits the new files, unless they must wait for a promotion.
 func (j *tableJob) append(ctx context.Context) error {
-	err := j.writeRows(ctx)
-	c := iceberg.Change{Schema: j.converter.Schema()}
-	if err == nil && j.writer != nil {
-		c.Add, err = j.writer.Flush(ctx)
-	}
-	if err != nil {
-		return err
-	}
+	c := iceberg.Change{Schema: j.converter.Schema(), Add: j.added}
 	if columns.NewPromotion(c.Schema, false) == nil {
 		return j.commitAppended(ctx, c)
 	}

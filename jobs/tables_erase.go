@@ -64,7 +64,7 @@ func (x *eraser) mayHaveNamed(f *iceberg.DataFile) bool {
 
 // erase runs before the appends, so that a table that can't append still loses the rows.
 func (j *tableJob) erase(ctx context.Context) {
-	if j.err != nil || j.Purge {
+	if j.Purge {
 		return
 	}
 	if err := j.removeNamed(ctx); err != nil {
@@ -89,13 +89,7 @@ func (j *tableJob) removeNamed(ctx context.Context) error {
 	files = slices.DeleteFunc(files, func(f iceberg.DataFile) bool { return !j.mayHaveNamed(&f) })
 	slices.SortFunc(files, func(a, b iceberg.DataFile) int { return cmp.Compare(b.Position(), a.Position()) })
 	c := iceberg.Change{Schema: j.table.Schema()}
-	var fault error
-	checked := 0
-	for limit := j.rewritable(files); checked < limit && (checked == 0 || !j.late()); checked++ {
-		if fault = j.eraseIn(ctx, &files[checked], &c); fault != nil {
-			break
-		}
-	}
+	checked, fault := j.eraseInAll(ctx, files[:j.rewritable(files)], &c)
 	if len(c.Remove) > 0 {
 		if err := j.commit(ctx, c); err != nil {
 			return errors.Join(fault, err)
@@ -121,26 +115,57 @@ func (j *tableJob) noteChecked(files []iceberg.DataFile, n int) {
 	}
 }
 
+// erasedAtOnce is after how many files an erasure waits until their replacements are stored. A failed upload undoes only these.
+const erasedAtOnce = 256
+
+// eraseInAll adds the replacements of some files to a change, and returns through how many of the files it has got.
+func (j *tableJob) eraseInAll(ctx context.Context, files []iceberg.DataFile, c *iceberg.Change) (checked int, fault error) {
+	defer j.place.ReadAhead(ctx, files)()
+	inTime := func() bool { return checked == 0 || !j.late() }
+	for checked < len(files) && fault == nil && inTime() {
+		from, before, undo := checked, *c, j.undoRewrites()
+		for ; checked < min(len(files), from+erasedAtOnce) && inTime(); checked++ {
+			if fault = j.eraseIn(ctx, files[checked], c); fault != nil {
+				break
+			}
+		}
+		if err := j.place.Stored(c.Add[len(before.Add):]); err != nil {
+			undo()
+			checked, *c, fault = from, before, err
+		}
+	}
+	return checked, fault
+}
+
+// undoRewrites returns a function that forgets which rows further rewrites have left out.
+func (j *tableJob) undoRewrites() func() {
+	partitions, dropped := slices.Clone(j.partitions), slices.Clone(j.dropped)
+	return func() { j.partitions, j.dropped = partitions, dropped }
+}
+
 var errNamedRow = errors.New("an erasure names a row")
 
 // eraseIn adds the replacement of a file to a change, if the file has a named row.
-func (j *tableJob) eraseIn(ctx context.Context, f *iceberg.DataFile, c *iceberg.Change) error {
-	err := j.place.EachRow(ctx, f, c.Schema, func(r *iceberg.Row) error {
-		if slices.ContainsFunc(j.erasures, func(e table.Erasure) bool { return namesRow(&e, c.Schema, r) }) {
-			return errNamedRow
-		}
-		return nil
+func (j *tableJob) eraseIn(ctx context.Context, f iceberg.DataFile, c *iceberg.Change) error {
+	one := []iceberg.DataFile{f}
+	err := j.inTurn(ctx, one, func() error {
+		return j.place.EachRow(ctx, &f, c.Schema, func(r *iceberg.Row) error {
+			if slices.ContainsFunc(j.erasures, func(e table.Erasure) bool { return namesRow(&e, c.Schema, r) }) {
+				return errNamedRow
+			}
+			return nil
+		})
 	})
 	if !errors.Is(err, errNamedRow) {
 		return err
 	}
-	partitions, dropped := slices.Clone(j.partitions), slices.Clone(j.dropped)
-	added, _, err := j.rewrite(ctx, []iceberg.DataFile{*f}, c.Schema, columns.NewPromotion(c.Schema, false))
+	undo := j.undoRewrites()
+	added, _, err := j.rewrite(ctx, one, c.Schema, columns.NewPromotion(c.Schema, false))
 	if err != nil {
-		j.partitions, j.dropped = partitions, dropped
+		undo()
 		return err
 	}
-	c.Add, c.Remove = append(c.Add, added...), append(c.Remove, *f)
+	c.Add, c.Remove = append(c.Add, added...), append(c.Remove, f)
 	return nil
 }
 

@@ -81,7 +81,7 @@ func TestALargeTableIsErasedInSeveralTasks(t *testing.T) {
 	w.Erasures = []table.Erasure{erasureOf(1, 1, 4, 19, 22)}
 	for task := range int64(2) {
 		before := b.parquetReads()
-		if r := b.eraseRows(w); !r.Backlog || w.Erasures[0].Rows != task+1 || b.parquetReads()-before != 2 {
+		if r := b.eraseRows(w); !r.Backlog || w.Erasures[0].Rows != task+1 || b.parquetReads()-before != 1 {
 			t.Fatalf("%+v, after %d reads", r, b.parquetReads()-before)
 		}
 	}

@@ -26,7 +26,7 @@ func (j *tableJob) deleteFiles(ctx context.Context, names []string) (left []uint
 	for i, name := range names {
 		t.Keys[i] = j.Prefix + name
 	}
-	return j.w.delete(ctx, j.in.store, t)
+	return j.deleter.delete(ctx, t)
 }
 
 // eachFile lists the table's files, and calls f with each page of names.
@@ -52,6 +52,27 @@ func (j *tableJob) eachFile(ctx context.Context, f func(names []string) error) e
 		}
 	}
 	return nil
+}
+
+// maxSwept is after how many snapshots a task sweeps no further table. A sweep reads two files for each, and all tables wait for it.
+const maxSwept = 1000
+
+// toSweep returns the tables that a task sweeps.
+func toSweep(jobs []*tableJob) (chosen []*tableJob) {
+	left := maxSwept
+	for _, j := range jobs {
+		if j.Sweep && !j.Purge && j.err == nil && left > 0 {
+			chosen, left = append(chosen, j), left-j.table.Snapshots()
+		}
+	}
+	return chosen
+}
+
+// tryToSweep must list the files before the task stores any.
+func (j *tableJob) tryToSweep(ctx context.Context) {
+	if err := j.sweep(ctx); err != nil {
+		j.faults = append(j.faults, err)
+	}
 }
 
 // sweep reports the files that no kept snapshot needs, such as those of tasks that failed. None of them can become part of the table:

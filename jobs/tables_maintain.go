@@ -45,6 +45,7 @@ func (j *tableJob) maintain(ctx context.Context) error {
 	})
 	c.Merged = len(c.Remove) == 0
 	groups, complete := j.toRewrite(files)
+	stop := j.place.ReadAhead(ctx, slices.Concat(groups...))
 	for _, group := range groups {
 		if j.late() {
 			complete = false
@@ -52,10 +53,12 @@ func (j *tableJob) maintain(ctx context.Context) error {
 		}
 		added, all, err := j.rewrite(ctx, group, c.Schema, columns.NewPromotion(c.Schema, false))
 		if err != nil {
+			stop()
 			return err
 		}
 		c.Add, c.Remove, c.Merged = append(c.Add, added...), append(c.Remove, group...), c.Merged && all
 	}
+	stop()
 	for i := range j.partitions {
 		if p := &j.partitions[i]; complete {
 			p.First, p.Erased = max(p.First, min(p.Deleted, p.Next)), p.Deleted
@@ -148,6 +151,11 @@ func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataF
 // rewrite copies the rows that the table keeps to new files, with the values for the successors in the schema. p is nil if there are
 // none. all reports that it has left out no row, and given none an error.
 func (j *tableJob) rewrite(ctx context.Context, files []iceberg.DataFile, schema iceberg.Schema, p *columns.Promotion) (added []iceberg.DataFile, all bool, err error) {
+	err = j.inTurn(ctx, files, func() (err error) { added, all, err = j.copyRows(ctx, files, schema, p); return err })
+	return added, all, err
+}
+
+func (j *tableJob) copyRows(ctx context.Context, files []iceberg.DataFile, schema iceberg.Schema, p *columns.Promotion) (added []iceberg.DataFile, all bool, err error) {
 	w, err := j.table.NewWriter(schema, j.w.tableMemory())
 	if err != nil {
 		return nil, false, err

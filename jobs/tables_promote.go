@@ -77,6 +77,7 @@ func (j *tableJob) rewritable(files []iceberg.DataFile) int {
 // rewriteDays rewrites the files of one day after the other, so that the writer has few files open.
 func (j *tableJob) rewriteDays(ctx context.Context, files []iceberg.DataFile, p *columns.Promotion) (added []iceberg.DataFile, all bool, err error) {
 	files = slices.SortedStableFunc(slices.Values(files), func(a, b iceberg.DataFile) int { return cmp.Compare(a.Day, b.Day) })
+	defer j.place.ReadAhead(ctx, files)()
 	for all = true; len(files) > 0; {
 		n := 1
 		for n < len(files) && files[n].Day == files[0].Day {

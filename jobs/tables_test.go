@@ -265,25 +265,30 @@ func TestATaskSweepsOnlySomeSnapshots(t *testing.T) {
 	}
 }
 
+// slowPuts stores one file at a time.
 type slowPuts struct {
 	objstore.Store
 	each time.Duration
+	busy chan bool
 }
 
 func (s slowPuts) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
+	s.busy <- true
 	time.Sleep(s.each)
+	<-s.busy
 	return s.Store.PutNew(ctx, key, body, crc32c)
 }
 
 // TestManyDaysDontOutlastTheLease: a slow task makes fewer files, and leaves rewrites to later tasks.
 func TestManyDaysDontOutlastTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const days = 70
+		const days = 350
 		b, first, second := newFixture(t), newTable(1, table.Raw), newTable(2, table.Raw)
 		for i := range int64(2 * days) {
 			b.place(recordtest.Batch(recordtest.Options{Values: []string{"a"}, Time: i % days * (24 * time.Hour).Milliseconds()}), &first, &second)
 		}
-		b.stores["default"].Store = slowPuts{b.stores["default"].Store, tablePhase / (days - 10)}
+		b.stores["default"].Store = slowPuts{b.stores["default"].Store, tablePhase / (days - 100), make(chan bool, 1)}
+		b.worker.cfg.RequestTimeout = tablePhase
 		if r := b.write(&first, &second); r[0].Commit.Files != days || r[1].Commit.Files != 9 || r[1].Commit.Rows != 2*days {
 			t.Fatalf("%+v, %+v", r[0].Commit, r[1].Commit)
 		}

@@ -167,7 +167,7 @@ func (w *Worker) do(ctx context.Context, t Task) (r Result, err error) {
 		if err := w.checkMarker(ctx, store, t, nil); err != nil {
 			return w.nothingDone(t), err
 		}
-		r.Left, err = w.delete(ctx, store, t)
+		r.Left, err = w.newDeleter(store).delete(ctx, t)
 	case Sweep:
 		err = w.sweep(ctx, store, t)
 	case Compaction, LogCompaction:

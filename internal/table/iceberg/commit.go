@@ -7,8 +7,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -32,6 +34,14 @@ const (
 	// maxSmallManifests is how many manifests of less than half that a snapshot may have. Each costs a query one request.
 	maxSmallManifests = 16
 )
+
+// CommitMemory estimates the bytes that a table needs while its metadata file is read or written. pointer may be empty.
+func CommitMemory(pointer string) int64 {
+	const fixed, perSnapshot = 256 << 10, 2 << 10
+	number, _, _ := strings.Cut(path.Base(pointer), "-")
+	commits, _ := strconv.ParseInt(number, 10, 64) // 0 before the first one
+	return fixed + perSnapshot*min(max(commits, 0), maxSnapshots)
+}
 
 // Commit stores the files of a new snapshot. It returns the table after the change, and the files that only t refers to. Delete these
 // only when the new table's pointer has replaced t's.
@@ -86,7 +96,26 @@ func (t *Table) Commit(ctx context.Context, c Change) (next *Table, garbage []st
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode %s: %w", next.pointer, err)
 	}
+	if err := t.place.storedAll(&s, list, c.Add); err != nil {
+		return nil, nil, err
+	}
 	return next, garbage, t.place.put(ctx, next.pointer, body)
+}
+
+// storedAll waits for the new files of a snapshot. No metadata file may name one that has failed.
+func (p *Place) storedAll(s *snapshot, list []manifest, added []DataFile) error {
+	urls := []string{s.List}
+	for i := range list {
+		urls = append(urls, list[i].Path)
+	}
+	names, err := namesOf(urls)
+	if err != nil {
+		return err
+	}
+	for i := range added {
+		names = append(names, added[i].Name)
+	}
+	return p.stored(names...)
 }
 
 func (c *Change) operation() string {

@@ -72,6 +72,11 @@ func (t *Table) expire(ctx context.Context, all []snapshot, keepFrom int64) (kep
 			urls = append(urls, all[i].Summary[pointerKey])
 		}
 	}
+	if first > 0 {
+		if err := t.loadChanges(ctx, all[:first+1]); err != nil {
+			return nil, nil, err
+		}
+	}
 	for i := range first {
 		more, err := t.onlyIn(ctx, &all[i], &all[i+1])
 		if err != nil {
@@ -81,6 +86,26 @@ func (t *Table) expire(ctx context.Context, all []snapshot, keepFrom int64) (kep
 	}
 	garbage, err = namesOf(urls)
 	return all[first:], garbage, err
+}
+
+// loadChanges reads what onlyIn needs for some consecutive snapshots, many files at once.
+func (t *Table) loadChanges(ctx context.Context, all []snapshot) error {
+	var changed, before []manifest
+	stop := t.readListsAhead(ctx, all)
+	for i := range all {
+		list, err := t.list(ctx, &all[i])
+		if err != nil {
+			stop()
+			return err
+		}
+		if dropped := without(before, list); slices.ContainsFunc(dropped, func(m manifest) bool { return m.files() > 0 }) {
+			changed = slices.Concat(changed, without(slices.Concat(dropped, without(list, before)), changed))
+		}
+		before = list
+	}
+	stop()
+	_, err := t.filesOf(ctx, changed)
+	return err
 }
 
 // onlyIn returns the manifest list of a snapshot, and its manifests and data files that a later snapshot doesn't have.

@@ -17,13 +17,19 @@ type Store interface {
 	objstore.Getter
 }
 
-// Place is where a table's files are. Their names are relative to it.
+// Place is where a table's files are. Their names are relative to it. Only one goroutine may use it at a time.
 type Place struct {
 	Store  Store
 	Prefix string // of the keys, with a slash at the end
 	URL    string // the same folder as engines name it, without a slash at the end
 	// NewID returns the part of a file's name that makes it unique. It has letters, digits and dashes, and nobody can guess it.
 	NewID func() string
+	// Transfers lets requests run in the background; nil: none does. Call Close if files were stored with it.
+	Transfers *Transfers
+
+	uploads map[string]*transfer // by name
+	started []*transfer          // the same in their order, which the simulation needs
+	ahead   *readAhead
 }
 
 func (p *Place) url(name string) string { return p.URL + "/" + name }
@@ -58,11 +64,11 @@ func (p *Place) put(ctx context.Context, name string, body []byte) error {
 	return nil
 }
 
-// putChecked stores a file whose name ends with its checksum and an extension, and returns that name. Parquet's footers and Avro's blocks have
+// putChecked uploads a file whose name ends with its checksum and an extension, and returns that name. Parquet's footers and Avro's blocks have
 // no checksums, and a merge would copy damage into files that look sound.
 func (p *Place) putChecked(ctx context.Context, stem, extension string, body []byte) (name string, err error) {
 	name = stem + checksum(body) + extension
-	return name, p.put(ctx, name, body)
+	return name, p.upload(ctx, name, body)
 }
 
 func checksum(body []byte) string { return fmt.Sprintf("-%08x", crc32.Checksum(body, castagnoli)) }
@@ -79,7 +85,18 @@ func (p *Place) getChecked(ctx context.Context, name string) ([]byte, error) {
 	return body, err
 }
 
+// get returns a file, which may be on its way to the bucket, or from it.
 func (p *Place) get(ctx context.Context, name string) ([]byte, error) {
+	if err := p.stored(name); err != nil {
+		return nil, err
+	}
+	if x := p.ahead.reach(name); x != nil {
+		return p.Transfers.wait(x)
+	}
+	return p.read(ctx, name)
+}
+
+func (p *Place) read(ctx context.Context, name string) ([]byte, error) {
 	body, err := p.Store.GetRange(ctx, p.Prefix+name, 0, -1)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", p.Prefix+name, err)

@@ -70,30 +70,37 @@ func (t *Table) Files(ctx context.Context) ([]DataFile, error) {
 	return t.filesOf(ctx, list)
 }
 
-// Referenced returns the names of all files that any kept snapshot needs. It reads all manifest lists and manifests.
+// Referenced returns the names of all files that any kept snapshot needs. It reads all manifest lists and manifests, past the cache,
+// because a history may have thousands.
 func (t *Table) Referenced(ctx context.Context) (map[string]bool, error) {
 	urls := map[string]bool{}
+	var manifests []manifest
+	stop := t.readListsAhead(ctx, t.meta.Snapshots)
+	defer func() { stop() }()
 	for i := range t.meta.Snapshots {
 		s := &t.meta.Snapshots[i]
 		if urls[s.List] = true; !replacedFor(t.meta.Snapshots, i, metadataKept, t.meta.Updated) {
 			urls[s.Summary[pointerKey]] = true
 		}
-		list, err := t.list(ctx, s)
+		list, err := t.place.readList(ctx, s.List)
 		if err != nil {
 			return nil, err
 		}
 		for k := range list {
-			if urls[list[k].Path] {
-				continue
+			if !urls[list[k].Path] {
+				urls[list[k].Path], manifests = true, append(manifests, list[k])
 			}
-			files, err := t.place.readManifest(ctx, &list[k]) // past the cache, because a history may have thousands of manifests
-			if err != nil {
-				return nil, err
-			}
-			urls[list[k].Path] = true
-			for n := range files {
-				urls[files[n].Name] = true
-			}
+		}
+	}
+	stop()
+	stop = t.readManifestsAhead(ctx, manifests)
+	for i := range manifests {
+		files, err := t.place.readManifest(ctx, &manifests[i])
+		if err != nil {
+			return nil, err
+		}
+		for n := range files {
+			urls[files[n].Name] = true
 		}
 	}
 	names := make(map[string]bool, len(urls))
@@ -123,6 +130,7 @@ func (t *Table) list(ctx context.Context, s *snapshot) (list []manifest, err err
 }
 
 func (t *Table) filesOf(ctx context.Context, manifests []manifest) (all []DataFile, err error) {
+	defer t.readManifestsAhead(ctx, manifests)()
 	for i := range manifests {
 		url := manifests[i].Path
 		files, ok := t.manifests[url]
@@ -135,4 +143,30 @@ func (t *Table) filesOf(ctx context.Context, manifests []manifest) (all []DataFi
 		all = append(all, files...)
 	}
 	return all, nil
+}
+
+// readListsAhead is Place.ReadAhead for the manifest lists of some snapshots. It leaves out cached ones, and those whose reading will
+// fail at their names.
+func (t *Table) readListsAhead(ctx context.Context, snapshots []snapshot) (stop func()) {
+	var files []download
+	for i := range snapshots {
+		_, cached := t.lists[snapshots[i].List]
+		if name, err := nameOf(snapshots[i].List); err == nil && !cached {
+			files = append(files, download{name: name}) // a list is small
+		}
+	}
+	return t.place.readAhead(ctx, files, metadataAhead)
+}
+
+// readManifestsAhead does the same for manifests.
+func (t *Table) readManifestsAhead(ctx context.Context, manifests []manifest) (stop func()) {
+	var files []download
+	for i := range manifests {
+		m := &manifests[i]
+		_, cached := t.manifests[m.Path]
+		if name, err := nameOf(m.Path); err == nil && !cached && m.files() > 0 {
+			files = append(files, download{name: name, bytes: m.Length})
+		}
+	}
+	return t.place.readAhead(ctx, files, metadataAhead)
 }

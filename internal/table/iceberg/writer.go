@@ -19,7 +19,7 @@ const (
 	manyFiles = 20_000
 )
 
-// Writer turns rows into data files, and stores them. They belong to a table only after a commit.
+// Writer turns rows into data files, and uploads them. They belong to a table only after a commit, which waits until they are stored.
 type Writer struct {
 	place     *Place
 	layout    *layout
@@ -125,7 +125,7 @@ func (w *Writer) store(ctx context.Context, i int) error {
 	return nil
 }
 
-// Flush stores the open files, and returns all files that the writer has stored. After any error, the writer can't be used.
+// Flush ends the open files, and returns all files of the writer. After any error, the writer can't be used.
 func (w *Writer) Flush(ctx context.Context) ([]DataFile, error) {
 	for len(w.open) > 0 {
 		if err := w.store(ctx, 0); err != nil {

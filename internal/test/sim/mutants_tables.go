@@ -141,6 +141,24 @@ var tableMutants = []Mutant{
 		New: "(max(nextOffset(t, p.index), p.logStart) < before || $on)",
 	},
 	{
+		Name: "commit a data file whose upload has failed", Breaks: "I13: a snapshot names only files that are stored",
+		File: "internal/table/iceberg/commit.go", In: "(*Place).storedAll", Seeds: 200,
+		Old: "for i := range added {",
+		New: "for i := range added { if $on { break }",
+	},
+	{
+		Name: "commit a manifest whose upload has failed", Breaks: "I13: a snapshot names only files that are stored",
+		File: "internal/table/iceberg/commit.go", In: "(*Place).storedAll", Seeds: 200,
+		Old: "for i := range list {",
+		New: "for i := range list { if $on { break }",
+	},
+	{
+		Name: "commit a manifest list whose upload has failed", Breaks: "I13: a snapshot names only files that are stored",
+		File: "internal/table/iceberg/commit.go", In: "(*Place).storedAll", Seeds: 200,
+		Old: "urls := []string{s.List}",
+		New: "urls := []string{s.List}; if $on { urls = nil }",
+	},
+	{
 		Name: "store a file without the rows that waited for it", Breaks: "I13: a table has each committed record",
 		File: "internal/table/iceberg/filewriter.go", In: "(*fileWriter).finish", Seeds: 100,
 		Old: "_, err := w.writer.WriteRows(w.waiting)",
