@@ -20,13 +20,8 @@ func parquetCases() []Case {
 // orderFormats have the schemas of orders, each as the name and the text of a file.
 var orderFormats = []struct{ name, file, schema string }{
 	{name: "JSON"},
-	{"Avro", "order.avsc", `{"type": "record", "name": "Order", "fields": [
-		{"name": "id", "type": "long"}, {"name": "tenant", "type": "string"}, {"name": "total", "type": "double"},
-		{"name": "customer", "type": {"type": "record", "name": "Customer", "fields": [{"name": "id", "type": "long"}, {"name": "email", "type": "string"}]}},
-		{"name": "region", "type": "string"}, {"name": "ref", "type": "string"}, {"name": "note", "type": "string"}, {"name": "paid", "type": "boolean"}]}`},
-	{"Protobuf", "order.proto", `syntax = "proto3";
-		message Order { int64 id = 1; string tenant = 2; double total = 3; Customer customer = 4; string region = 5; string ref = 6; string note = 7; bool paid = 8; }
-		message Customer { int64 id = 1; string email = 2; }`},
+	{"Avro", "order.avsc", ordersInAvro},
+	{"Protobuf", "order.proto", ordersInProtobuf},
 }
 
 // ratioParquet measures all that the worker does for a new table: it also reads the topic, writes Kafka's columns, and stores the files.
@@ -59,17 +54,24 @@ func ratioParquet(ctx context.Context, e *Env, _ System) (Sample, error) {
 	if err := c.Compacted(ctx, 20); err != nil {
 		return Sample{}, err
 	}
-	duckDB, err := c.duckDBSeconds(ctx, lines, records)
-	if err != nil {
-		return Sample{}, err
+	var starting float64
+	for range 2 { // the first start installs extensions
+		if starting, err = c.duckDBSeconds(ctx, lines, records, 0); err != nil {
+			return Sample{}, err
+		}
 	}
-	s := Sample{Extra: map[string]float64{"DuckDB CPU-s": duckDB}}
-	for _, f := range orderFormats {
+	s := Sample{Extra: map[string]float64{}}
+	for _, f := range orderFormats { // they take turns, because the speed of a shared machine changes
+		const times = 3
+		duckDB, err := c.duckDBSeconds(ctx, lines, records, times)
+		if err != nil {
+			return Sample{}, err
+		}
 		seconds, err := c.tableSeconds(ctx, worker, f.name, f.file != "", records)
 		if err != nil {
 			return Sample{}, err
 		}
-		s.Extra[f.name+" times DuckDB's CPU"] = seconds / duckDB
+		s.Extra[f.name+" CPU-s"], s.Extra[f.name+" times DuckDB's CPU"] = seconds, seconds/((duckDB-starting)/times)
 	}
 	s.ResidentMB, err = peakMemory(worker.Pid())
 	return s, err
@@ -104,7 +106,7 @@ func (c *Cluster) tableSeconds(ctx context.Context, worker *Agent, topic string,
 	if err := readCounters(ctx, worker.Process, before); err != nil {
 		return 0, err
 	}
-	profiled := c.env.profile(ctx, c, "ratio-parquet-"+topic, 0, 4*time.Second)
+	profiled := c.env.profile(ctx, c, "ratio-parquet-"+topic, 0, 10*time.Second)
 	defer profiled()
 	if err := c.operate(ctx, "table", "create", topic, "--format", format, "--layout", "nested"); err != nil {
 		return 0, err
@@ -116,26 +118,22 @@ func (c *Cluster) tableSeconds(ctx context.Context, worker *Agent, topic string,
 	return after.Sum("process_cpu_seconds_total") - before.Sum("process_cpu_seconds_total"), err
 }
 
-// duckDBSeconds returns the CPU time in which DuckDB converts lines of JSON to Parquet, without the time in which it starts.
-func (c *Cluster) duckDBSeconds(ctx context.Context, lines string, records int) (float64, error) {
-	const settings, times = "settings.sql", 4
+// duckDBSeconds returns the CPU time in which DuckDB starts, and converts lines of JSON to Parquet a number of times.
+func (c *Cluster) duckDBSeconds(ctx context.Context, lines string, records, times int) (float64, error) {
+	const settings = "settings.sql"
 	if err := os.WriteFile(filepath.Join(c.dir, settings), []byte("SET threads = 1"), 0o600); err != nil {
 		return 0, err
 	}
-	var seconds []float64
-	for _, n := range []int{0, 0, times} { // the first start installs extensions
-		var notes bytes.Buffer
-		cmd := exec.CommandContext(ctx, testcache.Path("clients", "duckdb", "driver"), "queries", settings)
-		query := fmt.Sprintf("COPY (FROM read_json('%s')) TO 'orders.parquet' (FORMAT parquet, COMPRESSION zstd)\n", lines)
-		cmd.Dir, cmd.Stdin, cmd.Stderr = c.dir, strings.NewReader(strings.Repeat(query, n)), &notes
-		out, err := cmd.Output()
-		if err != nil {
-			return 0, fmt.Errorf("run DuckDB: %w: %s", err, &notes)
-		}
-		if string(out) != strings.Repeat(fmt.Sprintf("{\"rows\": [[%d]]}\n", records), n) {
-			return 0, fmt.Errorf("DuckDB should write %d rows: %s", records, out)
-		}
-		seconds = append(seconds, (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
+	var notes bytes.Buffer
+	cmd := exec.CommandContext(ctx, testcache.Path("clients", "duckdb", "driver"), "queries", settings)
+	query := fmt.Sprintf("COPY (FROM read_json('%s')) TO 'orders.parquet' (FORMAT parquet, COMPRESSION zstd)\n", lines)
+	cmd.Dir, cmd.Stdin, cmd.Stderr = c.dir, strings.NewReader(strings.Repeat(query, times)), &notes
+	out, err := cmd.Output()
+	if err != nil {
+		return 0, fmt.Errorf("run DuckDB: %w: %s", err, &notes)
 	}
-	return (seconds[2] - seconds[1]) / times, nil
+	if string(out) != strings.Repeat(fmt.Sprintf("{\"rows\": [[%d]]}\n", records), times) {
+		return 0, fmt.Errorf("DuckDB should write %d rows: %s", records, out)
+	}
+	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), nil
 }

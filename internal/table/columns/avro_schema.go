@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/avro"
 
@@ -17,8 +18,7 @@ import (
 // avroSchema is a parsed Avro schema.
 type avroSchema struct {
 	*avro.Schema
-	root    *avroType
-	options []avro.Opt // for decoding
+	root *avroType
 }
 
 // avroType is a type of a schema. A named type exists once, so types may contain themselves. Their shapes never do.
@@ -28,11 +28,18 @@ type avroType struct {
 	fields   []avroField
 	item     *avroType
 	branches []avroField // of a union, without null
-	byIndex  []*avroType // of a union, with null
+	byIndex  []avroField // of a union, with null
 	size     int64       // in bytes, if all values have the same
 	text     int64       // bytes that the schema adds to a value as text: names of fields, a symbol, or digits after the point
 	scaled   bool        // each value has its own number of digits after the point
 	shape    *shape
+	alone    avroField // a record as the branch of a union
+
+	// Of a primitive type.
+	holds   nodeKind
+	symbols []string
+	scale   int64
+	clock   func(int64) time.Time
 
 	// A union may have thousands of branches, so no value may search them.
 	byName  map[string]avroField // by the name of the branch's type
@@ -47,7 +54,7 @@ type avroField struct {
 // compileAvro parses the last document, which may refer to the others. It accepts what registries accept: any name, and any default.
 func compileAvro(documents []document) (*avroSchema, error) {
 	var named avro.SchemaCache
-	s := &avroSchema{options: []avro.Opt{avro.AliasInput()}}
+	s := &avroSchema{}
 	for i, d := range documents {
 		if slices.ContainsFunc(documents[:i], func(o document) bool { return o.text == d.text }) { // one schema may define several names
 			continue
@@ -66,10 +73,7 @@ func compileAvro(documents []document) (*avroSchema, error) {
 	if err := types.resolve(root); err != nil {
 		return nil, err
 	}
-	if s.root = types.of(root); types.tagged {
-		s.options = append(s.options, avro.TaggedUnions())
-	}
-	types.tag()
+	s.root = types.of(root)
 	return s, nil
 }
 
@@ -131,19 +135,6 @@ type avroTypes struct {
 	targets     map[*avro.SchemaNode]*avro.SchemaNode // the definition of each reference
 	early       []reference                           // that come before their definitions
 	named       map[string]*avroType
-	unions      []*avroType
-	tagged      bool // a union has several branches, so the decoder must name the branch. That is slower.
-}
-
-// taggedUnion is the kind of a union whose decoded values name their branch.
-const taggedUnion = "tagged union"
-
-func (ts *avroTypes) tag() {
-	for _, u := range ts.unions {
-		if ts.tagged {
-			u.kind = taggedUnion
-		}
-	}
 }
 
 // resolve finds the definition of each name that a schema uses. It must agree with the decoder, or else values would be counted and
@@ -234,7 +225,7 @@ func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
 			t.fields = append(t.fields, avroField{n.Fields[i].Name, ts.of(&n.Fields[i].Type)})
 		}
 		if t.kind, t.shape = "record", structOf(t.fields); len(t.fields) > 0 {
-			t.shape.record = shortName(t)
+			t.shape.record, t.alone = shortName(t), avroField{shortName(t), t}
 		}
 	case "array":
 		t.item = ts.of(n.Items)
@@ -254,6 +245,11 @@ func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
 			t.text = max(t.text, int64(len(symbol)))
 		}
 		t.shape.bytes = n.Type == "bytes" && t.shape.kind == iceberg.Binary
+		t.holds, t.symbols, t.scale = avroNodes[n.Type], n.Symbols, int64(n.Scale)
+		if n.OkLogicalType() {
+			t.clock = spec.Logical{Name: n.LogicalType, Base: n.Type}.Clock()
+			t.holds = logicalNode(n.LogicalType, t)
+		}
 	}
 	return t
 }
@@ -263,11 +259,11 @@ func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 	uses, taken := map[string]int{}, map[string]bool{}
 	t.byName = map[string]avroField{}
 	for i := range branches {
-		t.byIndex = append(t.byIndex, ts.of(&branches[i]))
-		uses[shortName(t.byIndex[i])]++
+		t.byIndex = append(t.byIndex, avroField{avroType: ts.of(&branches[i])})
+		uses[shortName(t.byIndex[i].avroType)]++
 	}
-	for _, b := range t.byIndex {
-		if b.kind != "null" {
+	for i := range t.byIndex {
+		if b := t.byIndex[i].avroType; b.kind != "null" {
 			name := shortName(b)
 			if uses[name] > 1 { // none keeps the short name, because a later schema may have another order
 				name = b.name
@@ -275,7 +271,7 @@ func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 			for taken[name] { // a map, and a record with the name map
 				name += "_"
 			}
-			t.branches, taken[name] = append(t.branches, avroField{name, b}), true
+			t.branches, t.byIndex[i].name, taken[name] = append(t.branches, avroField{name, b}), name, true
 			if t.byName[b.name] = (avroField{name, b}); b.kind == "record" {
 				t.records++
 			}
@@ -286,7 +282,6 @@ func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 	} else if len(t.branches) > 1 {
 		t.shape.union = true
 	}
-	ts.unions, ts.tagged = append(ts.unions, t), ts.tagged || len(t.branches) > 1
 }
 
 func shortName(t *avroType) string { return t.name[strings.LastIndexByte(t.name, '.')+1:] }
@@ -303,6 +298,28 @@ func structOf(fields []avroField) *shape {
 }
 
 var avroSizes = map[string]int64{"boolean": 1, "float": 4, "double": 8}
+
+var avroNodes = map[string]nodeKind{
+	"boolean": boolNode, "int": wholeNode, "long": wholeNode, "float": floatNode, "double": doubleNode,
+	"string": stringNode, "enum": stringNode, "bytes": bytesNode, "fixed": bytesNode,
+}
+
+// logicalNode returns what the values of a type are if it has a valid logical type.
+func logicalNode(logical string, t *avroType) nodeKind {
+	switch {
+	case strings.HasPrefix(logical, "time-"):
+		return timeOfDayNode
+	case t.clock != nil:
+		return timeNode
+	case logical == "decimal" || logical == "big-decimal":
+		return decimalNode
+	case logical == "duration":
+		return durationNode
+	case logical == "uuid" && t.kind == "fixed":
+		return uuidNode
+	}
+	return t.holds
+}
 
 var avroPrimitives = map[string]iceberg.Type{
 	"boolean": iceberg.Boolean, "int": iceberg.Int, "long": iceberg.Long, "float": iceberg.Float, "double": iceberg.Double, "bytes": iceberg.Binary, "fixed": iceberg.Binary,

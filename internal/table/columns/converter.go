@@ -9,7 +9,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/protobuf"
 	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/arena"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -17,10 +19,13 @@ import (
 type Converter struct {
 	format string
 	growth
-	root  *index // of the schema
-	row   filling
-	owned struct{ tombstone, schemaID, recordName int } // positions in the schema, or -1
-	large map[int]bool                                  // by id: columns with a whole number that a double would round
+	root   *index // of the schema
+	row    filling
+	values arena.Arena[iceberg.Value] // of the row's nested columns
+	nodes  arena.Arena[node]          // of its value in Avro or Protobuf
+	reader protobuf.Reader
+	owned  struct{ tombstone, schemaID, recordName int } // positions in the schema, or -1
+	large  map[int]bool                                  // by id: columns with a whole number that a double would round
 	// Files returns the files that the table has from before the converter. It may be called often, and be nil if there are none.
 	Files func() ([]iceberg.DataFile, error)
 
@@ -30,7 +35,7 @@ type Converter struct {
 	schemas     map[schema.Tag]*registered // each is merged into the schema when it is first used
 	schemaBytes int
 	avroWork    int
-	types       map[*registered]protoTypes
+	types       map[*registered]*protoSchema
 	needed      map[need]bool // that have columns
 	kept        formats.Kept
 	misses      int // ids that the registry didn't know
@@ -57,7 +62,7 @@ type filling struct {
 func NewConverter(s *table.Settings, columns iceberg.Schema, registry *RegistryClient) *Converter {
 	c := &Converter{
 		format: s.Format, growth: newGrowth(s.Layout, columns), registry: registry,
-		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, needed: map[need]bool{}, large: map[int]bool{},
+		schemas: map[schema.Tag]*registered{}, types: map[*registered]*protoSchema{}, needed: map[need]bool{}, large: map[int]bool{},
 	}
 	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, s.Format != table.Raw)
 	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, s.Format == table.Registry)
@@ -86,6 +91,7 @@ func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(
 	if err != nil {
 		return err
 	}
+	defer c.release()
 	inferred := false
 	for i := range rows {
 		if ctx.Err() != nil { // rows with long lists of wide structs take seconds
@@ -115,8 +121,15 @@ func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(
 	return nil
 }
 
+// release frees what only large rows need, because a worker has the converters of many tables.
+func (c *Converter) release() {
+	c.values, c.nodes, c.reader = arena.Arena[iceberg.Value]{}, arena.Arena[node]{}, protobuf.Reader{}
+}
+
 // fill converts a row into c.row. s is the schema that its value names, or nil.
 func (c *Converter) fill(r *iceberg.Row, s *registered) {
+	c.values.Reset()
+	c.nodes.Reset()
 	fields := append(c.row.Fields[:0], make([]iceberg.Value, len(c.schema))...)
 	c.row = filling{Row: *r, kept: c.format == table.Raw, wanting: c.row.wanting, number: c.row.number + 1}
 	if c.row.Fields = fields; r.Error != "" { // its batch can't be read

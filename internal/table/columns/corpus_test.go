@@ -249,7 +249,9 @@ func (g *generator) rawPrimitive(kind int) (string, func([]byte) []byte) {
 		return logical("long", "time-micros", "timestamp-millis", "timestamp-micros", "timestamp-nanos", "local-timestamp-millis", "local-timestamp-micros", "local-timestamp-nanos"),
 			func(b []byte) []byte { return g.varint(b, g.whole()) }
 	case 11:
-		return `"float"`, func(b []byte) []byte { return binary.LittleEndian.AppendUint32(b, math.Float32bits(float32(g.fraction()))) }
+		return `"float"`, func(b []byte) []byte {
+			return binary.LittleEndian.AppendUint32(b, math.Float32bits(float32(g.fraction())))
+		}
 	case 12:
 		return `"double"`, func(b []byte) []byte { return binary.LittleEndian.AppendUint64(b, math.Float64bits(g.fraction())) }
 	case 14:

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -176,7 +177,7 @@ func TestRecordsAtTheLimitsStayTheSame(t *testing.T) {
 		name, kind, schema string
 		values             []string
 	}{
-		{"deep JSON", schema.JSON, "{}", []string{brackets(300), brackets(maxJSONDepth - 1), brackets(maxJSONDepth), `{"c":1,"d":{"e":2},"f":tru}`, `{"c":1}x`}},
+		{"deep JSON", schema.JSON, "{}", []string{brackets(300), brackets(strictjson.MaxLooseDepth - 1), brackets(strictjson.MaxLooseDepth), `{"c":1,"d":{"e":2},"f":tru}`, `{"c":1}x`}},
 		{"long JSON", schema.JSON, "{}", []string{list(maxStructs, `{"a":1}`), list(maxStructs+1, `{"a":1}`), `{"c":1,"x":1` + strings.Repeat(`,"x":null`, 1<<20) + `,"d":2}`}},
 		{"deep Avro", schema.Avro, recordOf("R", "r", `["null","R"]`), []string{
 			strings.Repeat("\x02", 998) + "\x00", strings.Repeat("\x02", 999) + "\x00", strings.Repeat("\x02", 1000) + "\x00", strings.Repeat("\x02", 9000),

@@ -2,17 +2,17 @@ package columns
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
-	"encoding/json"
 	"math"
 	"strconv"
 	"strings"
 	"unicode/utf8"
-	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/tidwall/gjson"
 
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
@@ -25,27 +25,16 @@ func (c *Converter) fromJSON(value []byte) {
 		c.misfit("the value begins like one with a schema id: use the format registry")
 	case !utf8.Valid(value):
 		c.misfit("the value is not UTF-8")
-	case !validJSON(value):
+	case !strictjson.Valid(value):
 		c.misfit("the value is not valid JSON")
 	default:
-		if o := gjson.Parse(unsafe.String(&value[0], len(value))); o.IsObject() { // nothing changes the value, so it needs no copy
-			placeMembers(c, c.root, jsonValue{o}, c.row.Fields)
+		if o := jsonOf(shared(value)); o.is(iceberg.Struct) {
+			placeMembers(c, c.root, o, c.row.Fields)
 			c.row.kept = c.row.kept || hasLoneSurrogate(value)
 		} else {
 			c.misfit("the value is not a JSON object")
 		}
 	}
-}
-
-// maxJSONDepth is how deep the standard library lets JSON nest.
-const maxJSONDepth = 10_000
-
-// validJSON is json.Valid, but faster. gjson has no limit for the depth, so it gets only values with too few brackets to exceed it.
-func validJSON(value []byte) bool {
-	if len(value) > maxJSONDepth && bytes.Count(value, []byte("["))+bytes.Count(value, []byte("{")) > maxJSONDepth {
-		return json.Valid(value)
-	}
-	return gjson.ValidBytes(value)
 }
 
 // hasLoneSurrogate reports whether valid JSON has an escape for half of a character, which UTF-8 can't hold.
@@ -66,38 +55,74 @@ func hasLoneSurrogate(value []byte) bool {
 	return false
 }
 
-// jsonValue is a datum of valid JSON.
-type jsonValue struct{ gjson.Result }
+// jsonValue is the text of a datum of valid JSON.
+type jsonValue string
 
-func (v jsonValue) is(kind iceberg.Type) bool {
-	return v.Type == gjson.JSON && (v.Raw[0] == '[') == (kind == iceberg.List)
+// jsonOf returns the first value of a text. If that is not JSON, only primitive may be called.
+func jsonOf(text string) jsonValue { return jsonValue(cmp.Or(gjson.Parse(text).Raw, "null")) }
+
+func (v jsonValue) isNested() bool { return v[0] == '{' || v[0] == '[' }
+func (v jsonValue) isString() bool { return v[0] == '"' }
+func (v jsonValue) isBool() bool   { return v[0] == 't' || v[0] == 'f' }
+func (v jsonValue) isNumber() bool { return v[0] == '-' || v[0]-'0' <= 9 }
+
+// unquoted returns what a string says.
+func (v jsonValue) unquoted() string {
+	if strings.IndexByte(string(v), '\\') >= 0 {
+		return gjson.Parse(string(v)).Str
+	}
+	return string(v[1 : len(v)-1])
 }
 
-func (v jsonValue) each(f func(key string, part jsonValue, null bool) bool) {
-	v.ForEach(func(key, part gjson.Result) bool { return f(key.Str, jsonValue{part}, part.Type == gjson.Null) })
+// float returns a number as a double, which is infinite if the number is too large.
+func (v jsonValue) float() float64 {
+	n, _ := strconv.ParseFloat(string(v), 64)
+	return n
+}
+
+// hasFraction reports whether a number has a point or an exponent.
+func (v jsonValue) hasFraction() bool {
+	for i := range len(v) {
+		if v[i] == '.' || v[i]|0x20 == 'e' {
+			return true
+		}
+	}
+	return false
+}
+
+func (v jsonValue) is(kind iceberg.Type) bool {
+	return v.isNested() && (v[0] == '[') == (kind == iceberg.List)
+}
+
+func (v jsonValue) next(at int) (key string, part jsonValue, null bool, after int) {
+	name, value, after := strictjson.Next(bytesOf(string(v)), at)
+	if name != nil {
+		key = jsonValue(shared(name)).unquoted()
+	}
+	return key, jsonValue(shared(value)), after > 0 && value[0] == 'n', after
 }
 
 func (v jsonValue) inStruct(*index) (jsonValue, fitness) { return v, exact }
 
 func (v jsonValue) numberType() iceberg.Type {
-	if v.Type == gjson.String {
-		return quotedType(v.Str)
+	if v.isString() {
+		return quotedType(v.unquoted())
 	}
 	return v.primitive()
 }
 
-func (v jsonValue) describe() string { return v.Raw }
+func (v jsonValue) describe() string { return string(v) }
 
 func (v jsonValue) shape(g *growth) *shape { return v.shapeAt(g, 0) }
 
 func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 	switch {
-	case v.Type == gjson.Null:
+	case v[0] == 'n':
 		return &shape{}
-	case v.Type != gjson.JSON || g.layout != table.Nested || depth == maxDepth:
+	case !v.isNested() || g.layout != table.Nested || depth == maxDepth:
 		if t := v.primitive(); t != longID || !g.classic() {
-			_, asLong := v.fit(target{Type: iceberg.Long})
-			return &shape{kind: t, large: (t == iceberg.Long || t == longID) && math.Abs(v.Num) >= exactDouble, notLong: asLong == unfit}
+			asLong := v.fit(trial(iceberg.Long))
+			return &shape{kind: t, large: (t == iceberg.Long || t == longID) && math.Abs(v.float()) >= exactDouble, notLong: asLong == unfit}
 		}
 		return &shape{kind: iceberg.String}
 	}
@@ -105,7 +130,7 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 	if v.is(iceberg.Struct) {
 		s = &shape{kind: iceberg.Struct, positions: map[string]int{}}
 	}
-	v.each(func(key string, part jsonValue, _ bool) bool {
+	for key, part, _, at := v.next(0); at > 0; key, part, _, at = v.next(at) {
 		if s.kind == iceberg.Struct && (isID(key) || len(key) > table.MaxSource || len(s.members) == table.MaxColumns) {
 			s = s.asMap()
 		}
@@ -114,8 +139,7 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 		} else {
 			s.item.merge(part.shapeAt(g, depth+1))
 		}
-		return true
-	})
+	}
 	if s.widest = len(s.members); s.crowded() {
 		s = s.asMap()
 	}
@@ -129,93 +153,94 @@ const longID iceberg.Type = "decimal(38, 0)"
 // primitive returns the type for a value. Strings are never taken for dates, and what no type for numbers can hold stays text.
 func (v jsonValue) primitive() iceberg.Type {
 	switch {
-	case v.IsBool():
+	case v.isBool():
 		return iceberg.Boolean
-	case v.Type != gjson.Number || math.IsInf(v.Num, 0):
+	case !v.isNumber() || math.IsInf(v.float(), 0):
 		return iceberg.String
-	case strings.ContainsAny(v.Raw, ".eE"):
+	case v.hasFraction():
 		return iceberg.Double
 	}
-	if _, err := strconv.ParseInt(v.Raw, 10, 64); err == nil {
+	if _, err := strconv.ParseInt(string(v), 10, 64); err == nil {
 		return iceberg.Long
-	} else if _, how := fitDecimalText(v.Raw, longID); how == exact {
+	} else if fitDecimalText(string(v), trial(longID)) == exact {
 		return longID
 	}
 	return iceberg.String
 }
 
-func (v jsonValue) fit(to target) (iceberg.Value, fitness) {
+func (v jsonValue) fit(to target) fitness {
 	switch {
-	case to.Type == iceberg.String && v.Type == gjson.String:
-		return iceberg.Text(v.Str), exact
+	case to.Type == iceberg.String && v.isString():
+		return to.content(v.unquoted())
 	case to.Type == iceberg.String:
-		return iceberg.Text(v.Raw), exact
-	case to.Type == iceberg.Boolean && v.IsBool():
-		return exactly(parquet.BooleanValue(v.Bool()))
-	case v.Type == gjson.String:
-		return fitString(v.Str, to)
-	case v.Type == gjson.Number:
+		return to.content(string(v))
+	case to.Type == iceberg.Boolean && v.isBool():
+		return to.exactly(parquet.BooleanValue(v[0] == 't'))
+	case v.isString():
+		return fitString(v.unquoted(), to)
+	case v.isNumber():
 		return v.fitNumber(to)
 	}
-	return iceberg.Value{}, unfit
+	return unfit
 }
 
-func (v jsonValue) fitNumber(to target) (iceberg.Value, fitness) {
-	if !strings.ContainsAny(v.Raw, ".eE") {
-		if n, err := strconv.ParseInt(v.Raw, 10, 64); err == nil {
+func (v jsonValue) fitNumber(to target) fitness {
+	written := string(v)
+	if !v.hasFraction() {
+		if n, err := strconv.ParseInt(written, 10, 64); err == nil {
 			return fitWhole(n, to)
 		}
-		return fitDecimalText(v.Raw, to.Type)
+		return fitDecimalText(written, to)
 	}
-	switch {
-	case math.IsInf(v.Num, 0):
+	switch n := v.float(); {
+	case math.IsInf(n, 0):
 	case to.Type == iceberg.Double:
-		return nearly(parquet.DoubleValue(v.Num), hasDigits(v.Num, 64, v.Raw))
-	case to.Type == iceberg.Float && !math.IsInf(float64(float32(v.Num)), 0):
-		return nearly(parquet.FloatValue(float32(v.Num)), hasDigits(float64(float32(v.Num)), 32, v.Raw))
-	case v.Num == math.Trunc(v.Num) && math.Abs(v.Num) < exactDouble && hasDigits(v.Num, 64, v.Raw):
-		return fitWhole(int64(v.Num), to)
+		return to.nearly(parquet.DoubleValue(n), hasDigits(n, 64, written))
+	case to.Type == iceberg.Float && !math.IsInf(float64(float32(n)), 0):
+		return to.nearly(parquet.FloatValue(float32(n)), hasDigits(float64(float32(n)), 32, written))
+	case n == math.Trunc(n) && math.Abs(n) < exactDouble && hasDigits(n, 64, written):
+		return fitWhole(int64(n), to)
 	case isTime(to.Type) && to.chosen:
-		return fitUnixSeconds(v.Num, to.Type)
+		return fitUnixSeconds(n, to)
 	}
-	return fitDecimalText(v.Raw, to.Type)
+	return fitDecimalText(written, to)
 }
 
 // fitWhole is fitInteger, but also takes the number for a time if the owner has asked for that.
-func fitWhole(n int64, to target) (iceberg.Value, fitness) {
+func fitWhole(n int64, to target) fitness {
 	if to.chosen && isTime(to.Type) {
-		return fitUnixTime(n, to.Type)
+		return fitUnixTime(n, to)
 	}
-	return fitInteger(n, to.Type)
+	return fitInteger(n, to)
 }
 
 // fitString parses a string for a column of another type.
-func fitString(s string, to target) (iceberg.Value, fitness) {
+func fitString(s string, to target) fitness {
 	switch {
 	case to.Type == iceberg.Date || isTime(to.Type):
-		return fitTimeText(s, to.Type) // digits alone may be a Unix time or a date such as 20270131
+		return fitTimeText(s, to) // digits alone may be a Unix time or a date such as 20270131
 	case to.Type == iceberg.Boolean && (s == "true" || s == "false"):
-		return exactly(parquet.BooleanValue(s == "true"))
+		return to.exactly(parquet.BooleanValue(s == "true"))
 	case to.chosen && to.Type == iceberg.Binary:
 		if b, err := base64.StdEncoding.DecodeString(s); err == nil {
-			return iceberg.Bytes(b), exact
+			return to.content(shared(b))
 		}
 	default:
 		return fitNumberText(s, to)
 	}
-	return iceberg.Value{}, unfit
+	return unfit
 }
 
 // fitNumberText is for numbers in quotes, as exchanges write prices and Protobuf writes longs. Unless the owner has asked for the type,
 // the text must be a number as JSON has it: 007 would lose its zeros.
-func fitNumberText(s string, to target) (iceberg.Value, fitness) {
-	if n := gjson.Parse(s); n.Type == gjson.Number && json.Valid([]byte(s)) && (to.chosen || n.Raw == s) {
-		return jsonValue{n}.fitNumber(to)
+func fitNumberText(s string, to target) fitness {
+	if n := jsonOf(s); n.isNumber() && strictjson.Valid([]byte(s)) && (to.chosen || string(n) == s) {
+		return n.fitNumber(to)
 	} else if to.chosen {
-		return fitDecimalText(s, to.Type)
+		return fitDecimalText(s, to)
 	}
-	return iceberg.Value{}, unfit
+	return unfit
 }
 
 // quotedType returns the type for a number in quotes. For other text, it returns a type that is not for numbers or doesn't hold the text.
-func quotedType(s string) iceberg.Type { return jsonValue{gjson.Parse(s)}.primitive() }
+func quotedType(s string) iceberg.Type { return jsonOf(s).primitive() }

@@ -12,14 +12,15 @@ import (
 type datum[D any] interface {
 	// is reports whether the value can fill a column of a nested type.
 	is(kind iceberg.Type) bool
-	// each calls f with the members, elements or entries of a nested value, until f returns false.
-	each(f func(key string, part D, null bool) bool)
+	// next returns a member, element or entry of a nested value. at is 0 for the first, and then what the last call has returned. That is 0
+	// if there was no further one. A callback would be allocated for each value.
+	next(at int) (key string, part D, null bool, after int)
 	// inStruct returns the value whose members belong in those of a struct.
 	inStruct(x *index) (D, fitness)
 	// numberType returns the type that the value needs if it is a number, also one in quotes.
 	numberType() iceberg.Type
-	// fit returns the value for a primitive column.
-	fit(to target) (iceberg.Value, fitness)
+	// fit sets the value of a primitive column, unless it returns unfit.
+	fit(to target) fitness
 	// shape returns the shape of the columns that the value needs, or nil if its schema has asked for them.
 	shape(g *growth) *shape
 	// describe names the value in a message.
@@ -29,8 +30,12 @@ type datum[D any] interface {
 // target is a primitive column that a value may go to.
 type target struct {
 	iceberg.Type
-	chosen bool // the owner has asked for the type, so text and numbers may be times or bytes
+	chosen bool           // the owner has asked for the type, so text and numbers may be times or bytes
+	into   *iceberg.Value // returning a value from call to call would take longer than finding it
 }
+
+// trial returns a target that only tells whether a value would fit.
+func trial(t iceberg.Type) target { return target{Type: t, into: new(iceberg.Value)} }
 
 // fitness says how well a column holds a value.
 type fitness int8
@@ -48,6 +53,7 @@ type index struct {
 	bySource map[string]int // position of the column that takes a field's values
 	parts    []*index       // by position; nil for primitive columns
 	chosen   []bool         // by position
+	usual    []int          // the positions of the last value's members, in their order
 	wanted   wants
 }
 
@@ -62,7 +68,9 @@ func (c *Converter) reindex() {
 
 func newIndex(columns iceberg.Schema, path string) *index {
 	x := &index{columns: columns, path: path, bySource: map[string]int{}, parts: make([]*index, len(columns)), chosen: make([]bool, len(columns))}
+	x.usual = make([]int, len(columns))
 	for i := range columns {
+		x.usual[i] = -1
 		column := &columns[i]
 		if _, known := x.bySource[column.Source]; known && !column.Own() {
 			x.bySource[column.Source] = columnOf(columns, column.Source)
@@ -78,22 +86,37 @@ func newIndex(columns iceberg.Schema, path string) *index {
 	return x
 }
 
-// placeMembers fills the values of an index's columns from the members of a record or an object.
-func placeMembers[D datum[D]](c *Converter, x *index, d D, values []iceberg.Value) {
-	d.each(func(source string, member D, null bool) bool {
-		if !null {
-			place(c, x, source, member, values)
-		} else if i, known := x.bySource[source]; known && !values[i].IsNull() {
-			c.misfit("field %.40q appears twice", x.path+source) // most consumers would take the null
-		}
-		return true
-	})
-}
-
-// place puts the value of a field into its column.
-func place[D datum[D]](c *Converter, x *index, source string, d D, values []iceberg.Value) {
+// find returns the position of the column for the nth member of a value, or -1. Most values have their members in the same order.
+func (x *index) find(source string, n int) int {
+	if n < len(x.usual) && x.usual[n] >= 0 && x.columns[x.usual[n]].Source == source {
+		return x.usual[n]
+	}
 	i, known := x.bySource[source]
 	if !known {
+		return -1
+	}
+	if n < len(x.usual) {
+		x.usual[n] = i
+	}
+	return i
+}
+
+// placeMembers fills the values of an index's columns from the members of a record or an object.
+func placeMembers[D datum[D]](c *Converter, x *index, d D, values []iceberg.Value) {
+	n := 0
+	for source, member, null, at := d.next(0); at > 0; source, member, null, at = d.next(at) {
+		if i := x.find(source, n); !null {
+			place(c, x, i, source, member, values)
+		} else if i >= 0 && !values[i].IsNull() {
+			c.misfit("field %.40q appears twice", x.path+source) // most consumers would take the null
+		}
+		n++
+	}
+}
+
+// place puts the value of a field into its column, whose position is i.
+func place[D datum[D]](c *Converter, x *index, i int, source string, d D, values []iceberg.Value) {
+	if i < 0 {
 		lackColumn(c, x, source, d)
 		return
 	}
@@ -101,9 +124,9 @@ func place[D datum[D]](c *Converter, x *index, source string, d D, values []iceb
 		c.misfit("field %.40q appears twice", x.path+source)
 		values[i] = iceberg.Value{}
 	}
-	switch v, how := fit(c, x, i, d); {
+	switch how := fit(c, x, i, d, &values[i]); {
 	case how != unfit:
-		values[i], c.row.kept = v, c.row.kept || how == near
+		c.row.kept = c.row.kept || how == near
 	case !x.chosen[i] && !c.row.tooLarge() && d.shape(&c.growth).empty():
 		c.row.kept = true // such as [] for an object without members, as PHP writes it
 	default:
@@ -138,56 +161,57 @@ const (
 
 func (f *filling) tooLarge() bool { return f.items > maxItems || f.structs > maxStructs }
 
-// fit returns a value for the column at a position.
-func fit[D datum[D]](c *Converter, x *index, position int, d D) (v iceberg.Value, how fitness) {
+// fit sets v, which is null, for the column at a position. It stays null if the result is unfit.
+func fit[D datum[D]](c *Converter, x *index, position int, d D, v *iceberg.Value) (how fitness) {
 	column, parts := &x.columns[position], x.parts[position]
 	switch {
 	case parts == nil:
-		v, how = d.fit(target{column.Type, x.chosen[position]})
+		how = d.fit(target{column.Type, x.chosen[position], v})
 		if how == unfit && !x.chosen[position] {
 			askToWiden(c, column, d)
 		} else if isLargeLong(v, column) && !c.large[column.ID] {
 			c.row.large = true
 		}
-		return v, how
+		return how
 	case !d.is(column.Type):
-		return v, unfit
+		return unfit
 	case column.Type != iceberg.Struct:
-		return fitItems(c, column.Type, parts, d)
+		return fitItems(c, column.Type, parts, d, v)
 	}
 	if d, how = d.inStruct(parts); how != unfit {
-		v.Parts = make([]iceberg.Value, len(column.Parts))
+		v.Parts = c.values.Take(len(column.Parts))
 		placeMembers(c, parts, d, v.Parts)
 	}
-	return v, how
+	return how
 }
 
-// fitItems returns a list or a map, which fits as well as its worst item.
-func fitItems[D datum[D]](c *Converter, kind iceberg.Type, x *index, d D) (iceberg.Value, fitness) {
-	items, how, last := []iceberg.Value{}, exact, len(x.columns)-1
-	var keys []string
-	d.each(func(key string, part D, null bool) bool {
+// fitItems sets a list or a map, which fits as well as its worst item.
+func fitItems[D datum[D]](c *Converter, kind iceberg.Type, x *index, d D, v *iceberg.Value) fitness {
+	items, how, last := c.values.Take(0), exact, len(x.columns)-1
+	keys := make([]string, 0, 16)
+	for key, part, null, at := d.next(0); at > 0 && how != unfit; key, part, null, at = d.next(at) {
 		if c.row.items++; x.columns[last].Type == iceberg.Struct {
 			c.row.structs++
 		}
-		v, f := iceberg.Value{}, exact
+		items = c.values.Extend(items, len(x.columns))
+		item, f := items[len(items)-len(x.columns):], exact
 		if c.row.tooLarge() {
 			c.misfit("%s", errTooLarge)
 			f = unfit
 		} else if !null {
-			v, f = fit(c, x, last, part)
+			f = fit(c, x, last, part, &item[last])
 		}
-		if kind == iceberg.Map {
-			k, valid := text(key)
-			items, keys, f = append(items, k), append(keys, key), min(f, valid)
+		if how = min(how, f); kind == iceberg.Map {
+			keys, how = append(keys, key), min(how, fitText(key, target{into: &item[0]}))
 		}
-		items, how = append(items, v), min(how, f)
-		return how != unfit
-	})
-	if slices.Sort(keys); len(slices.Compact(keys)) < len(keys) { // engines fail on a map that has a key twice
-		how = unfit
 	}
-	return iceberg.Value{Parts: items}, how
+	if slices.Sort(keys); len(slices.Compact(keys)) < len(keys) { // engines fail on a map that has a key twice
+		return unfit
+	}
+	if how != unfit {
+		v.Parts = items
+	}
+	return how
 }
 
 var errTooLarge = fmt.Errorf("the lists and maps of the value have more than %d items, or more than %d that are structs", maxItems, maxStructs)

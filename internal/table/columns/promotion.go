@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/gjson"
-
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -126,7 +124,8 @@ func (p *Promotion) apply(m *move, x *index, r *iceberg.Row, values []iceberg.Va
 			continue
 		}
 		p.c.row.items = 0
-		if v, how := fit(&p.c, x, m.to, asJSON(&x.columns[i], values[i], x.columns[m.to].Type)); how != unfit {
+		var v iceberg.Value
+		if how := fit(&p.c, x, m.to, asJSON(&x.columns[i], values[i], x.columns[m.to].Type), &v); how != unfit {
 			values[m.to] = v
 			return
 		}
@@ -142,12 +141,12 @@ func (p *Promotion) apply(m *move, x *index, r *iceberg.Row, values []iceberg.Va
 func asJSON(c *iceberg.Column, v iceberg.Value, to iceberg.Type) jsonValue {
 	switch {
 	case c.Type == iceberg.String && to == iceberg.Binary:
-		return jsonValue{gjson.Result{Type: gjson.String, Str: base64.StdEncoding.EncodeToString(v.ByteArray())}}
+		return jsonValue(`"` + base64.StdEncoding.EncodeToString(v.ByteArray()) + `"`)
 	case c.Type == iceberg.Long:
-		return jsonValue{gjson.Parse(strconv.FormatInt(v.Int64(), 10))}
+		return jsonValue(strconv.FormatInt(v.Int64(), 10))
 	}
 	text, _ := json.Marshal(plainValue(c, v)) // it fails only for NaN and infinity, which are strings here
-	return jsonValue{gjson.ParseBytes(text)}
+	return jsonValue(text)
 }
 
 func plainValue(c *iceberg.Column, v iceberg.Value) any {

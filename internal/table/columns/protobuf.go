@@ -1,16 +1,12 @@
 package columns
 
 import (
-	"math/big"
-	"strconv"
-	"time"
+	"errors"
 
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/dynamicpb"
 
-	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -102,135 +98,33 @@ func (ts protoTypes) item(f protoreflect.FieldDescriptor) *avroType {
 
 // fromProtobuf fills the row from a value without its schema's id.
 func (c *Converter) fromProtobuf(s *registered, payload []byte) {
-	d, body, err := s.protobuf.Message(payload)
-	if err == nil { // the decoder takes a value of another type for a zero, and panics if it is the key of a map
-		err = s.protobuf.Check(payload)
+	t, v, err := c.readProtobuf(s, payload)
+	switch {
+	case errors.Is(err, errTooManyData):
+		c.misfit("%v", err)
+	case err != nil:
+		c.misfit("the value doesn't match schema %d: %v", s.id, err)
+	default:
+		c.set(c.owned.recordName, iceberg.Text(t.name))
+		placeMembers(c, c.root, avroValueOf(t, v, c.keptOf(&c.row.Row, s, payload)), c.row.Fields)
 	}
+}
+
+func (c *Converter) readProtobuf(s *registered, payload []byte) (*avroType, *node, error) {
+	m, err := s.protobuf.Read(&c.reader, payload)
 	if err != nil {
-		c.misfit("the value doesn't match schema %d: %v", s.id, err)
-		return
+		return nil, nil, err
 	}
-	// Absent fields take no bytes, so a message gets more room than an Avro record.
-	counter := avroCounter{left: min(4*baseData+dataPerByte*int64(len(body)), maxItems)}
-	if c.types[s].count(&counter, d, body, 0); counter.left < 0 {
-		c.misfit("the value has too many fields and items")
-		return
+	t := c.types[s].message(m.Descriptor())
+	if err := t.vet(payload[schema.IndexesLen(payload):]); err != nil {
+		return nil, nil, err
 	}
-	m := dynamicpb.NewMessage(d)
-	if err := (proto.UnmarshalOptions{RecursionLimit: maxProtoDepth}).Unmarshal(body, m); err != nil {
-		c.misfit("the value doesn't match schema %d: %v", s.id, err)
-		return
+	r, v := protoReader{nodes: &c.nodes}, &c.nodes.Take(1)[0]
+	if r.record(t, m, v); r.err != nil {
+		return nil, nil, r.err
 	}
-	c.row.kept = s.protobuf.Doubtful(payload)
-	c.set(c.owned.recordName, iceberg.Text(string(d.FullName())))
-	placeMembers(c, c.root, avroValueOf(c.types[s].record(d), c.protoRecord(m), c.keptOf(&c.row.Row, s, payload)), c.row.Fields)
-}
-
-// maxProtoDepth is as deep as Protobuf's libraries for Java and C++ go.
-const maxProtoDepth = 100
-
-// count goes through a message without decoding it.
-func (ts protoTypes) count(c *avroCounter, m protoreflect.MessageDescriptor, b []byte, depth int) {
-	t := ts.record(m)
-	c.take(int64(len(t.fields)) + (t.text+int64(len(t.name)))/textPerDatum)
-	if m.IsMapEntry() && m.Fields().ByNumber(2).Message() != nil { // an entry has its value even if the bytes lack it
-		ts.count(c, m.Fields().ByNumber(2).Message(), nil, depth+1)
+	if c.row.kept = r.unknown || s.protobuf.Doubtful(payload); r.outOfRange != "" {
+		c.misfit("field %.40q is out of range", r.outOfRange)
 	}
-	for len(b) > 0 && depth <= 2*maxProtoDepth && c.take(1) {
-		number, wire, n := protowire.ConsumeField(b)
-		if n < 0 {
-			return
-		}
-		_, _, tag := protowire.ConsumeTag(b)
-		value := b[tag:n]
-		if wire == protowire.BytesType {
-			value, _ = protowire.ConsumeBytes(value)
-		}
-		f := m.Fields().ByNumber(number)
-		if f != nil && f.ContainingOneof() != nil { // the decoder clears each of the others
-			c.take(int64(f.ContainingOneof().Fields().Len() / 4))
-		}
-		switch {
-		case f == nil:
-		case f.Message() != nil:
-			ts.count(c, f.Message(), value, depth+1)
-		case f.IsList() && f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.BytesKind:
-			c.take(int64(len(value)))
-		}
-		b = b[n:]
-	}
-}
-
-// protoRecord returns a message as Avro's decoder would. A field that is not set is null if Protobuf can tell, and else has its zero.
-func (c *Converter) protoRecord(m protoreflect.Message) map[string]any {
-	c.row.kept = c.row.kept || len(m.GetUnknown()) > 0
-	fields := m.Descriptor().Fields()
-	record := make(map[string]any, fields.Len())
-	for i := range fields.Len() {
-		switch f := fields.Get(i); {
-		case f.HasPresence() && !m.Has(f):
-		case f.IsMap():
-			entries := map[string]any{}
-			for key, v := range m.Get(f).Map().Range {
-				entries[key.String()] = c.protoItem(f.MapValue(), v)
-			}
-			record[string(f.Name())] = entries
-		case f.IsList():
-			list := m.Get(f).List()
-			items := make([]any, list.Len())
-			for j := range items {
-				items[j] = c.protoItem(f, list.Get(j))
-			}
-			record[string(f.Name())] = items
-		default:
-			record[string(f.Name())] = c.protoItem(f, m.Get(f))
-		}
-	}
-	return record
-}
-
-// maxSymbol bounds the text that one byte of a value can become.
-const maxSymbol = 256
-
-func (c *Converter) protoItem(f protoreflect.FieldDescriptor, v protoreflect.Value) any {
-	switch v := v.Interface().(type) {
-	case uint32:
-		return int64(v)
-	case uint64:
-		return new(big.Rat).SetUint64(v)
-	case protoreflect.EnumNumber:
-		if symbol := f.Enum().Values().ByNumber(v); symbol != nil && len(symbol.Name()) <= maxSymbol {
-			return string(symbol.Name())
-		}
-		return strconv.Itoa(int(v))
-	case protoreflect.Message:
-		return c.protoMessage(f, v)
-	default:
-		return v
-	}
-}
-
-func (c *Converter) protoMessage(f protoreflect.FieldDescriptor, m protoreflect.Message) any {
-	c.row.kept = c.row.kept || len(m.GetUnknown()) > 0
-	fields := m.Descriptor().Fields()
-	part := func(number protowire.Number) protoreflect.Value { return m.Get(fields.ByNumber(number)) }
-	switch wellKnown(m.Descriptor()) {
-	case protoWrappers:
-		return c.protoItem(fields.Get(0), m.Get(fields.Get(0)))
-	case protoTimestamp:
-		seconds, nanos := part(1).Int(), part(2).Int()
-		if iceberg.MinTime/1000 <= seconds && seconds <= iceberg.MaxTime/1000 && 0 <= nanos && nanos < 1e9 {
-			return time.Unix(seconds, nanos).UTC()
-		}
-	case protoDecimal:
-		if digits, scale := part(1).Bytes(), part(3).Int(); len(digits) <= maxSymbol/4 && max(scale, -scale) <= maxSymbol/4 {
-			text, _ := jsontree.AppendDecimal(nil, digits, int(scale)) // it fails only for far more digits
-			n, _ := new(big.Rat).SetString(string(text))
-			return n
-		}
-	default:
-		return c.protoRecord(m)
-	}
-	c.misfit("field %.40q is out of range", f.Name())
-	return nil
+	return t.avroType, v, nil
 }

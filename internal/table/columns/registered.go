@@ -161,9 +161,9 @@ func (c *Converter) needColumns(s *registered, body []byte, kept *field.Selectio
 		return
 	}
 	if c.types[s] == nil {
-		c.types[s] = protoTypes{}
+		c.types[s] = newProtoSchema()
 	}
-	c.needAll(&c.schema, c.types[s].record(n.message).shape.only(n.kept, new(maxSteps)).members, 0)
+	c.needAll(&c.schema, c.types[s].types.record(n.message).shape.only(n.kept, new(maxSteps)).members, 0)
 }
 
 // fromRegistered fills the row from a value that names a schema.

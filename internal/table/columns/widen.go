@@ -83,7 +83,7 @@ func askToWiden[D datum[D]](c *Converter, column *iceberg.Column, d D) {
 	if to == "" || (to == iceberg.Double && c.large[column.ID]) {
 		return
 	}
-	if _, how := d.fit(target{Type: to}); how != unfit {
+	if d.fit(trial(to)) != unfit {
 		c.row.widening = widening{column.ID, column.Type, to}
 	}
 }
@@ -154,14 +154,14 @@ func (g *growth) renumber(columns iceberg.Schema) {
 // isLarge reports whether a double may round a whole number.
 func isLarge(n int64) bool { return n < -exactDouble || exactDouble < n }
 
-func isLargeLong(v iceberg.Value, column *iceberg.Column) bool {
-	return v.Kind() == parquet.Int64 && isLarge(v.Int64()) && column.Type == iceberg.Long
+func isLargeLong(v *iceberg.Value, column *iceberg.Column) bool {
+	return column.Type == iceberg.Long && v.Kind() == parquet.Int64 && isLarge(v.Int64())
 }
 
 // noteLarge remembers the columns in which a row has whole numbers that a double would round.
 func (c *Converter) noteLarge(columns iceberg.Schema, values []iceberg.Value) {
-	for i, v := range values {
-		column := &columns[i%len(columns)]
+	for i := range values {
+		v, column := &values[i], &columns[i%len(columns)]
 		if c.noteLarge(column.Parts, v.Parts); isLargeLong(v, column) {
 			c.large[column.ID] = true
 		}

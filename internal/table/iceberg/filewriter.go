@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 )
@@ -14,41 +13,38 @@ import (
 // rowGroupBytes is the size of the values at which a row group ends. It goes by bytes, because records may have megabytes.
 const rowGroupBytes = 64 << 20
 
+// A batch goes to Parquet's writer at this many rows or bytes. Until then it should stay in the processor's cache.
+const (
+	batchRows  = 128
+	batchBytes = 64 << 10
+)
+
 // fileWriter builds one data file in memory.
 type fileWriter struct {
 	file    DataFile
 	layout  *layout
 	body    bytes.Buffer
-	writer  *parquet.GenericWriter[any] // nil: the rows wait
-	waiting []parquet.Row
-	values  [1]parquet.Row
-	grouped int           // bytes of the values that wait, or that are in the open row group
+	writer  *parquet.GenericWriter[any] // nil: all rows wait
+	waiting batch
+	grouped int           // bytes of the values in the open row group
 	stats   []columnStats // by leaf
-	widths  []int         // by leaf: of the bounds that it gets
 	offsets map[int32]*Offsets
 }
 
 func newFileWriter(l *layout, day int32) *fileWriter {
-	w := &fileWriter{file: DataFile{Day: day, stats: map[int]*columnStats{}}, layout: l, offsets: map[int32]*Offsets{}}
-	w.stats, w.widths = make([]columnStats, len(l.leaves)), make([]int, len(l.leaves))
+	w := &fileWriter{file: DataFile{Day: day, stats: map[int]*columnStats{}}, layout: l, waiting: newBatch(l), offsets: map[int32]*Offsets{}}
+	w.stats = make([]columnStats, len(l.leaves))
 	for i, f := range l.leaves {
 		w.file.stats[f.ID] = &w.stats[i]
-		switch f.Type {
-		case Int, Date:
-			w.widths[i] = 4
-		case Long, Timestamp, Timestamptz:
-			w.widths[i] = 8
-		}
 	}
 	return w
 }
 
-// write adds a row, and returns the bytes of its values.
+// write adds a row, and returns about how much memory that has taken.
 func (w *fileWriter) write(r *Row) (size int, err error) {
-	w.values[0] = w.layout.encode(w.values[0][:0], r)
-	for _, v := range w.values[0] {
-		size += w.count(v)
-	}
+	before := w.waiting.bytes + w.waiting.memory
+	w.waiting.add(w.layout, r)
+	size = w.waiting.bytes + w.waiting.memory - before
 	w.file.Rows++
 	o := w.offsets[r.Partition]
 	if o == nil {
@@ -56,48 +52,74 @@ func (w *fileWriter) write(r *Row) (size int, err error) {
 		w.offsets[r.Partition] = o
 	}
 	o.First, o.Last, o.Rows = min(o.First, r.Offset), max(o.Last, r.Offset), o.Rows+1
-	if w.writer == nil {
-		size += len(w.values[0]) * int(unsafe.Sizeof(parquet.Value{}))
-		w.waiting, w.grouped, w.values[0] = append(w.waiting, w.values[0].Clone()), w.grouped+size, nil
+	if w.writer == nil || (w.waiting.rows < batchRows && w.waiting.bytes < batchBytes) {
 		return size, nil
 	}
-	if _, err := w.writer.WriteRows(w.values[:]); err != nil {
-		return 0, fmt.Errorf("encode offset %d of partition %d: %w", r.Offset, r.Partition, err)
+	if err := w.encode(); err != nil {
+		return 0, fmt.Errorf("encode the rows up to offset %d of partition %d: %w", r.Offset, r.Partition, err)
 	}
-	if w.grouped += size; w.grouped < rowGroupBytes {
+	if w.grouped < rowGroupBytes {
 		return size, nil
 	}
 	w.grouped = 0
 	return size, w.writer.Flush()
 }
 
-// count adds a value to the statistics, and returns its size.
-func (w *fileWriter) count(v parquet.Value) int {
-	s, width := &w.stats[v.Column()], w.widths[v.Column()]
-	switch s.values++; {
-	case v.IsNull():
-		s.nulls++
-	case v.Kind() == parquet.ByteArray:
-		return 4 + len(v.ByteArray())
-	case width > 0:
-		n := v.Int64()
-		if width == 4 {
-			n = int64(v.Int32())
+// encode passes the rows that wait to Parquet's writer, and adds them to the statistics.
+func (w *fileWriter) encode() error {
+	for i, column := range w.writer.ColumnWriters() {
+		w.stats[i].count(w.waiting.leaves[i], w.layout.leaves[i].width)
+		if err := writeValues(column, w.waiting.leaves[i]); err != nil {
+			return err
 		}
-		if s.width == 0 {
-			s.width, s.lower, s.upper = width, n, n
-		}
-		s.lower, s.upper = min(s.lower, n), max(s.upper, n)
 	}
-	return 4
+	w.grouped += w.waiting.bytes
+	w.waiting.reset()
+	return nil
 }
 
-// size returns about how much memory the file takes.
+// writeValues passes few rows at once, because a page can end only between calls, and all rows of a file may have waited.
+func writeValues(column *parquet.ColumnWriter, values []parquet.Value) error {
+	for len(values) > 0 {
+		n := min(len(values), batchRows)
+		for n < len(values) && values[n].RepetitionLevel() > 0 {
+			n++
+		}
+		if _, err := column.WriteRowValues(values[:n]); err != nil {
+			return err
+		}
+		values = values[n:]
+	}
+	return nil
+}
+
+// count adds the values of a leaf, whose bounds have a width.
+func (s *columnStats) count(values []parquet.Value, width int) {
+	s.values += int64(len(values))
+	for i := range values {
+		switch v := &values[i]; {
+		case v.IsNull():
+			s.nulls++
+		case width > 0:
+			n := v.Int64()
+			if width == 4 {
+				n = int64(int32(n))
+			}
+			if s.width == 0 {
+				s.width, s.lower, s.upper = width, n, n
+			}
+			s.lower, s.upper = min(s.lower, n), max(s.upper, n)
+		}
+	}
+}
+
+// size returns about how much memory the file takes. Like its other buffers, the batch of a file that is being encoded counts only as far
+// as it is filled.
 func (w *fileWriter) size() int64 {
 	if w.writer == nil {
-		return int64(w.grouped)
+		return int64(w.waiting.bytes + w.waiting.memory)
 	}
-	return w.writer.Size()
+	return w.writer.Size() + int64(w.waiting.bytes)
 }
 
 // finish ends the file, and returns its content. It has no name yet.
@@ -105,7 +127,7 @@ func (w *fileWriter) finish() (DataFile, []byte, error) {
 	if w.writer == nil {
 		w.writer = w.layout.newWriter(&w.body)
 	}
-	_, err := w.writer.WriteRows(w.waiting)
+	err := w.encode()
 	if err = errors.Join(err, w.writer.Close()); err != nil {
 		return DataFile{}, nil, fmt.Errorf("end a Parquet file: %w", err)
 	}

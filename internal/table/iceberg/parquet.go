@@ -15,13 +15,15 @@ type layout struct {
 	columns   Schema
 	described string // the schema as JSON
 	leaves    []leaf
-	headers   []Value // reused for each row
+	record    [errorID]Value // the values of recordColumns; reused for each row
+	headers   []Value        // as well
 }
 
 // leaf says where a row has the values of a leaf.
 type leaf struct {
 	*Column
 	index   int    // in the file
+	width   int    // of the bounds that it gets, in bytes; 0: it gets none
 	top     int    // position of the column that contains it; those of the record come first
 	path    []step // from that column to the leaf
 	defined int    // definition level of a value that is not null
@@ -48,6 +50,12 @@ func newLayout(columns Schema) (*layout, error) {
 		column, _ := l.schema.Lookup(names...)
 		found := byID[column.Node.ID()]
 		found.index, found.defined = i, column.MaxDefinitionLevel
+		switch found.Type {
+		case Int, Date:
+			found.width = 4
+		case Long, Timestamp, Timestamptz:
+			found.width = 8
+		}
 		l.leaves = append(l.leaves, found)
 	}
 	return l, nil
@@ -140,37 +148,29 @@ func (l *layout) newWriter(to io.Writer) *parquet.GenericWriter[any] {
 // pageBytes keeps the buffers of a file with hundreds of columns as small as those of one with a few.
 func (l *layout) pageBytes() int { return min(256<<10, max(8<<10, 4<<20/len(l.leaves))) }
 
-// encode appends the values of a row to out. They share memory with the row.
-func (l *layout) encode(out parquet.Row, r *Row) parquet.Row {
-	record := l.recordValues(r)
-	for i := range l.leaves {
-		f := &l.leaves[i]
-		if f.top < len(record) {
-			out = f.encode(out, &record[f.top], f.path, levels{})
-		} else {
-			out = f.encode(out, part(r.Fields, f.top-len(record)), f.path, levels{})
-		}
-	}
-	return out
-}
-
-// recordValues returns the values of recordColumns.
-func (l *layout) recordValues(r *Row) (all [errorID]Value) {
+// setRecord fills l.record. Its values share memory with the row.
+func (l *layout) setRecord(r *Row) {
 	l.headers = slices.Grow(l.headers[:0], 3*len(r.Headers)+1)[:3*len(r.Headers)]
 	headers, members := l.headers[:len(r.Headers)], l.headers[len(r.Headers):]
 	for i, h := range r.Headers {
 		members[2*i], members[2*i+1] = Text(h.Key), Bytes(h.Value)
 		headers[i] = Value{Parts: members[2*i:][:2]}
 	}
-	all[partitionID-1].Value, all[offsetID-1].Value = parquet.Int32Value(r.Partition), parquet.Int64Value(r.Offset)
-	all[keyID-1], all[headersID-1], all[valueID-1] = Bytes(r.Key), Value{Parts: headers}, Bytes(r.Value)
+	l.record = [errorID]Value{}
+	all := &l.record
+	all[partitionID-1].Value, all[offsetID-1].Value, all[headersID-1].Parts = parquet.Int32Value(r.Partition), parquet.Int64Value(r.Offset), headers
+	if r.Key != nil {
+		all[keyID-1].Value = parquet.ByteArrayValue(r.Key)
+	}
+	if r.Value != nil {
+		all[valueID-1].Value = parquet.ByteArrayValue(r.Value)
+	}
 	if r.day() != NoDay {
 		all[timestampID-1].Value = parquet.Int64Value(r.Timestamp * 1000)
 	}
 	if r.Error != "" {
 		all[errorID-1] = Text(r.Error)
 	}
-	return all
 }
 
 // null is the value of the parts that a row leaves out. Nothing changes it.
@@ -181,27 +181,4 @@ func part(parts []Value, i int) *Value {
 		return &parts[i]
 	}
 	return &null
-}
-
-// levels are Parquet's repetition and definition level of a value, and the number of lists and maps around the value.
-type levels struct{ repetition, definition, lists int }
-
-// encode appends what a value has for the leaf, which is at the end of the path.
-func (f *leaf) encode(out parquet.Row, v *Value, path []step, at levels) parquet.Row {
-	switch {
-	case v.IsNull():
-		return append(out, parquet.Value{}.Level(at.repetition, at.definition, f.index))
-	case len(path) == 0:
-		return append(out, v.Level(at.repetition, f.defined, f.index))
-	}
-	s := path[0]
-	if at.definition++; s.stride == 0 || len(v.Parts) == 0 {
-		return f.encode(out, part(v.Parts, s.at), path[1:], at)
-	}
-	at.definition, at.lists = at.definition+1, at.lists+1
-	for i := s.at; i < len(v.Parts); i += s.stride {
-		out = f.encode(out, &v.Parts[i], path[1:], at)
-		at.repetition = at.lists
-	}
-	return out
 }

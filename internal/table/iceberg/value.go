@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"math/big"
+	"sync"
 	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
@@ -62,8 +63,10 @@ func decimalValue(unscaled *big.Int, precision int) parquet.Value {
 		return parquet.Int64Value(unscaled.Int64())
 	}
 	size := decimalBytes(precision)
-	complement := new(big.Int).Mod(unscaled, new(big.Int).Lsh(big.NewInt(1), uint(8*size)))
-	return parquet.FixedLenByteArrayValue(complement.FillBytes(make([]byte, size)))
+	if unscaled.Sign() < 0 {
+		unscaled = new(big.Int).Add(unscaled, new(big.Int).Lsh(big.NewInt(1), uint(8*size)))
+	}
+	return parquet.FixedLenByteArrayValue(unscaled.FillBytes(make([]byte, size)))
 }
 
 // Unscaled returns a whole number, or a decimal without its point.
@@ -74,7 +77,11 @@ func (v Value) Unscaled() *big.Int {
 	case parquet.Int64:
 		return big.NewInt(v.Int64())
 	}
-	b := v.ByteArray()
+	return Signed(v.ByteArray())
+}
+
+// Signed returns a number that is given in two's complement, with its highest byte first.
+func Signed(b []byte) *big.Int {
 	n := new(big.Int).SetBytes(b)
 	if len(b) > 0 && b[0] >= 0x80 {
 		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
@@ -91,5 +98,13 @@ const (
 // decimalBytes returns the fewest bytes that hold a number of digits, and a sign.
 func decimalBytes(precision int) int { return PowerOfTen(precision).BitLen()/8 + 1 }
 
-// PowerOfTen returns a 1 with n zeros.
-func PowerOfTen(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+// PowerOfTen returns a 1 with n zeros, for n up to the digits of a decimal column. The caller must not change it.
+func PowerOfTen(n int) *big.Int { return powersOfTen()[n] }
+
+var powersOfTen = sync.OnceValue(func() []*big.Int {
+	all := make([]*big.Int, 39)
+	for n := range all {
+		all[n] = new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
+	}
+	return all
+})

@@ -161,7 +161,7 @@ var tableMutants = []Mutant{
 	{
 		Name: "store a file without the rows that waited for it", Breaks: "I13: a table has each committed record",
 		File: "internal/table/iceberg/filewriter.go", In: "(*fileWriter).finish", Seeds: 100,
-		Old: "_, err := w.writer.WriteRows(w.waiting)",
-		New: "if $on { w.waiting = nil }; _, err := w.writer.WriteRows(w.waiting)",
+		Old: "w.writer = w.layout.newWriter(&w.body)",
+		New: "if $on { w.waiting.reset() }; w.writer = w.layout.newWriter(&w.body)",
 	},
 }

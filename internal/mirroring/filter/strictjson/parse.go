@@ -31,6 +31,7 @@ type Document struct {
 	nodes []node // each before those inside it
 	names [][]byte
 	err   field.Unreadable
+	loose bool // it only checks the syntax, and has no nodes
 
 	decoded map[int32][]byte // the names that have escapes, by where they start
 }
@@ -80,15 +81,17 @@ func (d *Document) space(at int) int {
 
 func (d *Document) value(at, nameStart, nameEnd, depth int) (end int) {
 	self := len(d.nodes)
-	if self == maxValues || depth > maxDepth {
-		return d.fail(errLarge)
+	if !d.loose {
+		if self == maxValues || depth > maxDepth {
+			return d.fail(errLarge)
+		}
+		d.nodes = append(d.nodes, node{nameStart: int32(nameStart), nameEnd: int32(nameEnd), start: int32(at)})
 	}
-	d.nodes = append(d.nodes, node{nameStart: int32(nameStart), nameEnd: int32(nameEnd), start: int32(at)})
 	switch d.peek(at) {
 	case '"':
 		end = d.quoted(at)
 	case '{':
-		if end = d.members(at, '}', depth); end >= 0 && d.repeats(self) {
+		if end = d.members(at, '}', depth); end >= 0 && !d.loose && d.repeats(self) {
 			return d.fail(errTwice)
 		}
 	case '[':
@@ -102,11 +105,16 @@ func (d *Document) value(at, nameStart, nameEnd, depth int) (end int) {
 	default:
 		end = d.number(at)
 	}
-	d.nodes[self].end, d.nodes[self].after = int32(end), int32(len(d.nodes))
+	if !d.loose {
+		d.nodes[self].end, d.nodes[self].after = int32(end), int32(len(d.nodes))
+	}
 	return end
 }
 
 func (d *Document) members(at int, closing byte, depth int) int {
+	if depth == MaxLooseDepth {
+		return failed
+	}
 	if at = d.space(at + 1); d.peek(at) == closing {
 		return at + 1
 	}
@@ -138,8 +146,11 @@ func (d *Document) members(at int, closing byte, depth int) int {
 }
 
 func (d *Document) escapedName(at int) int {
-	var name string
 	end := d.quoted(at)
+	if d.loose {
+		return end
+	}
+	var name string
 	if end < 0 || json.Unmarshal(d.text[at:end], &name) != nil {
 		return failed
 	}

@@ -96,6 +96,14 @@ func (l Logical) Valid() bool {
 	return l.clock() != nil
 }
 
+// Clock returns what the numbers of a type for dates or times mean, or nil for another type. A time of day is one of the first day of 1970.
+func (l Logical) Clock() func(int64) time.Time {
+	if c := l.clock(); c != nil {
+		return c.time
+	}
+	return nil
+}
+
 func (l Logical) clock() *clock {
 	if i := slices.IndexFunc(clocks, func(c clock) bool { return c.name == l.Name && kindNames[c.kind] == l.Base }); i >= 0 {
 		return &clocks[i]

@@ -1,0 +1,95 @@
+package iceberg
+
+import (
+	"slices"
+	"unsafe"
+
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/isthmusdata/isthmus/internal/table/arena"
+)
+
+// batch collects the values of some rows by their leaves, because Parquet's writer takes many values at little more cost than one.
+type batch struct {
+	leaves  [][]parquet.Value // each is null beyond its length
+	content arena.Arena[byte] // of strings, bytes and long decimals
+	rows    int
+	bytes   int // that the values take in a file before compression, about
+	memory  int // of leaves, with the room for further values
+}
+
+const valueSize = int(unsafe.Sizeof(parquet.Value{}))
+
+func newBatch(l *layout) batch {
+	return batch{leaves: make([][]parquet.Value, len(l.leaves)), memory: len(l.leaves) * int(unsafe.Sizeof(parquet.Row{}))}
+}
+
+// add copies the values of a row.
+func (b *batch) add(l *layout, r *Row) {
+	l.setRecord(r)
+	for i := range l.leaves {
+		if f := &l.leaves[i]; f.top < len(l.record) {
+			b.addValue(f, &l.record[f.top], f.path, levels{})
+		} else {
+			b.addValue(f, part(r.Fields, f.top-len(l.record)), f.path, levels{})
+		}
+	}
+	b.rows++
+}
+
+// levels are Parquet's repetition and definition level of a value, and the number of lists and maps around the value.
+type levels struct{ repetition, definition, lists int }
+
+// addValue adds what a value has for a leaf, which is at the end of the path.
+func (b *batch) addValue(f *leaf, v *Value, path []step, at levels) {
+	for ; len(path) > 0 && v.Parts != nil; path = path[1:] {
+		s := path[0]
+		if at.definition++; s.stride == 0 || len(v.Parts) == 0 {
+			v = part(v.Parts, s.at)
+			continue
+		}
+		at.definition, at.lists = at.definition+1, at.lists+1
+		for i := s.at; i < len(v.Parts); i += s.stride {
+			b.addValue(f, &v.Parts[i], path[1:], at)
+			at.repetition = at.lists
+		}
+		return
+	}
+	values := &b.leaves[f.index]
+	if room := cap(*values); len(*values) == room {
+		*values = slices.Grow(*values, 1)
+		b.memory += (cap(*values) - room) * valueSize
+	}
+	// The writer of a column ignores the column that a value names. So a value whose levels are 0 needs no call of Level, which is slow.
+	*values = (*values)[:len(*values)+1]
+	added := &(*values)[len(*values)-1]
+	switch b.bytes += 4; {
+	case v.Value.IsNull() && at.definition == 0:
+	case v.Value.IsNull():
+		*added = parquet.Value{}.Level(at.repetition, at.definition, f.index)
+	case v.Kind() == parquet.ByteArray:
+		*added = parquet.ByteArrayValue(b.keep(v.ByteArray())).Level(at.repetition, f.defined, f.index)
+	case v.Kind() == parquet.FixedLenByteArray:
+		*added = parquet.FixedLenByteArrayValue(b.keep(v.ByteArray())).Level(at.repetition, f.defined, f.index)
+	case f.defined == 0:
+		*added = v.Value
+	default:
+		*added = v.Level(at.repetition, f.defined, f.index)
+	}
+}
+
+func (b *batch) keep(content []byte) []byte {
+	kept := b.content.Take(len(content))
+	b.bytes += copy(kept, content)
+	return kept
+}
+
+// reset empties the batch.
+func (b *batch) reset() {
+	for i, values := range b.leaves {
+		clear(values)
+		b.leaves[i] = values[:0]
+	}
+	b.content.Reset()
+	b.rows, b.bytes = 0, 0
+}
