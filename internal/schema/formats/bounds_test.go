@@ -279,3 +279,20 @@ func BenchmarkLargest(b *testing.B) {
 		})
 	}
 }
+
+func BenchmarkConversions(b *testing.B) {
+	for _, kind := range kinds[:2] {
+		s, payload := order(b, kind)
+		line := must(s.ToJSON(payload))
+		b.Run(kind+"/from JSON", func(b *testing.B) {
+			for b.Loop() {
+				must(s.FromJSON(line))
+			}
+		})
+		b.Run(kind+"/to JSON", func(b *testing.B) {
+			for b.Loop() {
+				must(s.ToJSON(payload))
+			}
+		})
+	}
+}

@@ -180,11 +180,10 @@ func (s *Schema) ToJSON(payload []byte) ([]byte, error) {
 
 // FromJSON is the inverse of ToJSON. Its result passes Check.
 func (s *Schema) FromJSON(line []byte) (payload []byte, err error) {
-	v, err := jsontree.Parse(strings.TrimPrefix(string(line), "\ufeff"), nil)
-	if err != nil {
-		return nil, fmt.Errorf("it is not JSON: %s", strings.TrimPrefix(err.Error(), "line 1, ")) // callers number the lines
+	if fault := jsontree.With(strings.TrimPrefix(string(line), "\ufeff"), func(v jsontree.Value) { payload, err = s.parsed.FromJSON(v) }); fault != nil {
+		return nil, fmt.Errorf("it is not JSON: %s", strings.TrimPrefix(fault.Error(), "line 1, ")) // callers number the lines
 	}
-	if payload, err = s.parsed.FromJSON(v); err == nil {
+	if err == nil {
 		err = s.parsed.Check(payload)
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
@@ -26,7 +27,7 @@ func (i Input) jsonRecords(r io.Reader, most int) (source, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &jsonValues{seen: &counted{r: r}, most: most, mayBeArray: i.isJSONFile(), instead: "for plain text, leave out --format json"}
+	v := &jsonValues{seen: &counted{r: bufio.NewReaderSize(r, 64<<10)}, most: most, mayBeArray: i.isJSONFile(), instead: "for plain text, leave out --format json"}
 	v.decoder = jsontext.NewDecoder(v.seen, anyNamesAndBytes)
 	if i.isJSONFile() {
 		v.instead = "--format text writes each line as it is"

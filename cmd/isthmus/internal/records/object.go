@@ -207,7 +207,7 @@ func text(v jsontext.Value) []byte {
 	case v == nil || v.Kind() == jsontext.KindNull:
 		return nil
 	case v.Kind() == jsontext.KindString:
-		return appendUnquoted(make([]byte, 0, len(v)-len(`""`)), v)
+		return appendUnquoted(make([]byte, 0, len(v)), v)
 	}
 	return pretty.Ugly([]byte(v)) // json.Compact would check the syntax again, which takes a third of the time
 }

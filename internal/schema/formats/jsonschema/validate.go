@@ -1,10 +1,10 @@
 package jsonschema
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
@@ -14,26 +14,17 @@ import (
 var (
 	errCostly = errors.New("checking the record against its schema takes too many steps")
 	errTried  = errors.New("it doesn't fit") // in a trial, where nobody reads why
-	trees     = sync.Pool{New: func() any { return new(jsontree.Value) }}
 )
 
 // Check says why the payload is no valid document.
-func (s *Schema) Check(payload []byte) error {
-	tree := trees.Get().(*jsontree.Value)
-	defer trees.Put(tree)
-	v, err := jsontree.Parse(string(payload), *tree)
-	if err != nil {
-		return err
-	}
-	if len(v) <= 1<<14 {
-		*tree = v
-	}
-	defer clear(v) // else the pool keeps payloads
-	c := checker{steps: 50_000 + min(256*len(payload), 8<<20+8*len(payload))}
-	if err = c.check(s, v, nil); c.steps < 0 {
-		return errCostly
-	}
-	return err
+func (s *Schema) Check(payload []byte) (misfit error) {
+	err := jsontree.With(string(payload), func(v jsontree.Value) {
+		c := checker{steps: 50_000 + min(256*len(payload), 8<<20+8*len(payload))}
+		if misfit = c.check(s, v, nil); c.steps < 0 {
+			misfit = errCostly
+		}
+	})
+	return cmp.Or(err, misfit)
 }
 
 // ToJSON returns the document on one line. It doesn't validate: serializers don't by default, and readers still want to see it.

@@ -7,10 +7,29 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 )
+
+var trees = sync.Pool{New: func() any { return new(Value) }}
+
+// With is Parse for records. It uses the value's memory again after use has returned.
+func With(text string, use func(Value)) error {
+	tree := trees.Get().(*Value)
+	defer trees.Put(tree)
+	v, err := Parse(text, *tree)
+	if err != nil {
+		return err
+	}
+	if len(v) <= 1<<14 {
+		*tree = v
+	}
+	use(v)
+	clear(v) // else the pool keeps the text
+	return nil
+}
 
 // Parse reads one value, and uses the memory of reuse, which may be nil.
 func Parse(text string, reuse Value) (Value, error) {

@@ -74,6 +74,10 @@ type part struct {
 	start, end int
 }
 
+func (p *part) before(other *part) bool {
+	return p.rank < other.rank || (p.rank == other.rank && p.key < other.key)
+}
+
 var encoders = sync.Pool{New: func() any { return new(encoder) }}
 
 // FromJSON encodes what ToJSON returns, and also Protobuf's own JSON with names in camel case and numbers in strings.
@@ -162,9 +166,8 @@ func (p *plan) member(position int, name string) *slot {
 
 // sort puts the parts from a position on in order, and forgets them. Of those with one key, the last counts.
 func (e *encoder) sort(from int) {
-	compare := func(a, b part) int { return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.key, b.key)) }
 	parts, rising := e.parts[from:], 1
-	for rising < len(parts) && compare(parts[rising-1], parts[rising]) < 0 {
+	for rising < len(parts) && parts[rising-1].before(&parts[rising]) {
 		rising++
 	}
 	if e.parts = e.parts[:from]; rising >= len(parts) {
@@ -172,9 +175,11 @@ func (e *encoder) sort(from int) {
 	}
 	start := parts[0].start
 	e.out, e.spare = e.out[:start], append(e.spare[:0], e.out[start:]...)
-	slices.SortFunc(parts, func(a, b part) int { return cmp.Or(compare(a, b), a.start-b.start) })
+	slices.SortFunc(parts, func(a, b part) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.key, b.key), a.start-b.start)
+	})
 	for i, p := range parts {
-		if i+1 == len(parts) || compare(p, parts[i+1]) != 0 {
+		if i+1 == len(parts) || p.before(&parts[i+1]) {
 			e.out = append(e.out, e.spare[p.start-start:p.end-start]...)
 		}
 	}
@@ -202,15 +207,23 @@ func (e *encoder) field(s *slot, v jsontree.Value) error {
 
 // single writes a field that is no message, unless readers take its absence for this value.
 func (e *encoder) single(s *slot, value protoreflect.Value) {
-	if it := e.item(s, value); s.presence || !it.isZero() {
-		e.write(it)
+	start := len(e.out)
+	if afterTag := e.scalar(s, value); !s.presence && !slices.ContainsFunc(afterTag, func(b byte) bool { return b != 0 }) {
+		e.out = e.out[:start]
 	}
 }
 
-// item is valid until the next call.
-func (e *encoder) item(s *slot, value protoreflect.Value) item {
-	e.spare = s.appendScalar(e.spare[:0], value)
-	return item{s, s.wire, e.spare}
+// scalar writes a value that is no message, and returns what follows its tag.
+func (e *encoder) scalar(s *slot, value protoreflect.Value) []byte {
+	b := protowire.AppendTag(e.out, s.number, s.wire)
+	tagEnd := len(b)
+	if s.kind == protoreflect.StringKind {
+		b = protowire.AppendVarint(b, uint64(len(value.String())))
+	} else if s.kind == protoreflect.BytesKind {
+		b = protowire.AppendVarint(b, uint64(len(value.Bytes())))
+	}
+	e.out = s.appendScalar(b, value)
+	return e.out[tagEnd:]
 }
 
 func (e *encoder) entries(s *slot, v jsontree.Value) error {
@@ -232,7 +245,7 @@ func (e *encoder) entries(s *slot, v jsontree.Value) error {
 			p.rank = uint64(key.Int()) + 1<<63 // negative numbers first
 		}
 		content := e.begin(s)
-		e.write(e.item(keys, key))
+		e.scalar(keys, key)
 		if err := e.value(values, entry); err != nil {
 			return bounded.At(entry.Key(), err)
 		}
@@ -275,7 +288,7 @@ func (e *encoder) value(s *slot, v jsontree.Value) error {
 	}
 	value, err := s.parse(v)
 	if err == nil {
-		e.write(e.item(s, value))
+		e.scalar(s, value)
 	}
 	return err
 }
@@ -389,7 +402,7 @@ func (e *encoder) dynamic(p *plan, v jsontree.Value) bool {
 	case s.isMap && v.Kind() == jsontree.Object:
 		for _, member := range v.Members(true) { // an earlier member of the same name isn't even checked
 			content := e.begin(s)
-			e.write(e.item(s.message.declared[0], protoreflect.ValueOfString(member.Key())))
+			e.scalar(s.message.declared[0], protoreflect.ValueOfString(member.Key()))
 			if e.value(s.message.declared[1], member) != nil {
 				return false
 			}
