@@ -40,9 +40,9 @@ func TestRandomPatternsMatchAsInRegexp(t *testing.T) {
 	const patterns, texts = 3000, 30
 	matches := 0
 	for range patterns {
-		pattern := "(?i)" + some(3, letters...) + some(3, strings.Fields(`a k ẞ ſ İ \x{212a} \x{fffd} \x{d800} . .* + ? {2} | \b \B ^ $ (?m) (?-i) (a|k) (ak)+ [ak] [^a] \d \pL \Q ( \n`)...)
+		pattern := "(?i)" + some(3, letters...) + some(3, strings.Fields(`a k ẞ ſ İ \x{212a} \x{fffd} \x{d800} . .* + ? {2} | \b \B ^ $ (?m) (?-i) (a|k) (aa|ks|é1) |s1 * (ak)+ [ak] [^a] \d \pL \Q ( \n`)...)
 		if r.IntN(5) == 0 {
-			pattern = some(2, "a", `\b`, "^", "(a)", "[aA]") + pattern
+			pattern = some(2, "a", `\b`, "^", "(a)", "[aA]", "ks|", "a*") + pattern
 		}
 		var all []string
 		for range texts {
@@ -67,9 +67,20 @@ func TestEveryLetterIsFoundInEveryCase(t *testing.T) {
 }
 
 func TestPatternsSkipToTheirBeginning(t *testing.T) {
-	for pattern, want := range map[string]string{`(?i)order \d+`: "ORDER ", `(?i)(ab)+c`: "AB", `id=(?i:x)`: "ID=X", `order`: "", `(?i)12`: "", `(?i)a|bc`: "", `(?i)^a`: ""} {
-		if p, err := ParsePattern(pattern); err != nil || string(p.prefix) != want {
-			t.Errorf("%s: %+v, %v", pattern, p, err)
+	for pattern, want := range map[string]string{
+		`(?i)order \d+`: "ORDER ,", `(?i)(ab)+c`: "ABAB overruns,ABC overruns,", `id=(?i:x)`: "ID=X,", `(?i)error|exit|a`: "ERROR,EXIT,A,", `(?i)a.*z|b`: "A overruns,AZ overruns,B overruns,",
+		`order`: "", `(?i)12`: "", `(?i)a|\d\d`: "", `(?i)^a`: "", `(?i)a?`: "",
+	} {
+		p, err := ParsePattern(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		for _, start := range p.prefixes {
+			got += string(start.text) + map[bool]string{true: " overruns"}[start.overrun] + ","
+		}
+		if got != want {
+			t.Errorf("%s begins with %q, not %q", pattern, got, want)
 		}
 	}
 }
