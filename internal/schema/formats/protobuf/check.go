@@ -260,8 +260,12 @@ func (w *walker) field(s *slot, number protowire.Number, wire protowire.Type, b 
 	case s.text && !utf8.Valid(content):
 		err = errors.New("a string is not UTF-8")
 	case wire != s.wire: // packed
-		for len(content) > 0 && err == nil {
-			content, err = w.field(s, number, s.wire, content, depth)
+		for ; len(content) > 0; w.values++ {
+			size := protowire.ConsumeFieldValue(number, s.wire, content)
+			if size < 0 {
+				return nil, errCut
+			}
+			content = content[size:]
 		}
 	}
 	return b[n:], err
