@@ -56,6 +56,7 @@ const (
 	stay        = 1 << 20               // bytes of keyless records to write to one partition before moving to the next
 	maxPending  = 64 << 20              // bytes that are sent or wait to be sent
 	maxMerged   = 8 << 20               // bytes of a batch before compression, which each of its readers may hold
+	leastBatch  = 512                   // the lowest limit for batches that franz-go takes
 	maxRecords  = 200_000               // records that are pending; each needs about 300 extra bytes
 	deliverIn   = 2 * time.Minute       // Kafka's default delivery.timeout.ms
 	noticeAfter = 5 * time.Second       // without an acknowledgement
@@ -95,7 +96,10 @@ func (w *writing) options() []kgo.Opt {
 		// record's timestamp, which may be old.
 		kgo.AllowIdempotentProduceCancellation(),
 	}
-	if w.asSent {
+	switch {
+	case w.most < leastBatch: // the client can't keep batches so small, unless each has one record
+		options = append(options, kgo.ProducerBatchMaxBytes(leastBatch), kgo.MaxBufferedRecords(1), kgo.ProducerLinger(0))
+	case w.asSent:
 		// Idempotence allows five batches in flight for a partition, so their size sets its throughput. Batches that wait are merged until
 		// they are full after compression.
 		options = append(options, kgo.StreamingCompression(), kgo.MaxDecompressBatchBytes(max(maxMerged, w.most)))

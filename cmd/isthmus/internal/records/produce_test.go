@@ -50,6 +50,15 @@ func (e atEnd) Read([]byte) (int, error) {
 	return 0, io.EOF
 }
 
+func (k kafka) createSmall(most int, compression string) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(k.ListenAddrs()...))
+	k.must(err)
+	defer client.Close()
+	configs := map[string]*string{"max.message.bytes": new(strconv.Itoa(most)), "compression.type": &compression}
+	_, err = kadm.NewClient(client).CreateTopic(k.context(), 1, 1, configs, "small")
+	k.must(err)
+}
+
 // TestWaitingBatchesAreMerged: merged batches fit the topic, and keep their records once and in order when they are sent again.
 func TestWaitingBatchesAreMerged(t *testing.T) {
 	t.Parallel()
@@ -79,11 +88,7 @@ func TestWaitingBatchesAreMerged(t *testing.T) {
 				return lossy{l, lose}, err
 			}))
 			ctx := k.context()
-			client, err := kgo.NewClient(kgo.SeedBrokers(k.ListenAddrs()...))
-			k.must(err)
-			defer client.Close()
-			_, err = kadm.NewClient(client).CreateTopic(ctx, 1, 1, map[string]*string{"max.message.bytes": new(strconv.Itoa(most)), "compression.type": &c.stored}, "small")
-			k.must(err)
+			k.createSmall(most, c.stored)
 
 			var requests, fullest atomic.Int32
 			read := make(atEnd, 1)
@@ -116,4 +121,16 @@ func TestWaitingBatchesAreMerged(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestATopicWithTinyBatches(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.createSmall(120, "producer")
+	lines := ""
+	for i := range 20 {
+		lines += fmt.Sprintf("%x\n", rand.NewPCG(1, uint64(i)).Uint64())
+	}
+	k.must(k.produce(Produce{Topic: "small", Partition: AnyPartition}, lines))
+	k.expect(whole("small"), lines)
 }
