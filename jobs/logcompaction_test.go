@@ -353,15 +353,14 @@ func TestABatchWhoseKeysCantBeReadIsReported(t *testing.T) {
 	}
 }
 
-// TestSmallPartitionsShareRequests compares partitions that are read together with each of them alone.
-func TestSmallPartitionsShareRequests(t *testing.T) {
-	const partitions, segments = 50, 3
-	b, runs := newFixture(t), make([]Run, partitions)
+// smallPartitions stores segments that each have two records of every partition. The second one's value has the partition as its id.
+func (b *fixture) smallPartitions(partitions, segments int) []Run {
+	runs := make([]Run, partitions)
 	for s := range uint64(segments) {
 		o := segment.Object{Share: "default", Group: "prod", ID: segment.ID{Incarnation: 1, Session: 2, Sequence: s + 1}}
 		builder := segment.NewBuilder("main", "default")
 		for p := range partitions {
-			pairs := []recordtest.Pair{{Key: fmt.Sprint(p, s), Value: "stays"}, {Key: fmt.Sprint(int(s) % (1 + p%segments)), Value: fmt.Sprint(p, s)}}
+			pairs := []recordtest.Pair{{Key: fmt.Sprint(p, s), Value: "{}"}, {Key: fmt.Sprint(int(s) % (1 + p%segments)), Value: fmt.Sprintf(`{"id": %d, "segment": %d}`, p, s)}}
 			builder.Add(topic.Partition{Index: int32(p)}, recordtest.Batch(recordtest.Options{Pairs: pairs}))
 		}
 		sealed, err := builder.Finish(o.ID)
@@ -369,7 +368,7 @@ func TestSmallPartitionsShareRequests(t *testing.T) {
 			err = b.storeSegment(o, &sealed)
 		}
 		if err != nil {
-			t.Fatal(err)
+			b.t.Fatal(err)
 		}
 		for p, row := range sealed.Manifest.Rows {
 			l := segment.Location{Partition: row.Partition, Base: topic.Offset(2 * s), Records: 2, Epoch: 1, Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length}
@@ -377,6 +376,14 @@ func TestSmallPartitionsShareRequests(t *testing.T) {
 			runs[p].Partition, runs[p].Locations = row.Partition, append(runs[p].Locations, l)
 		}
 	}
+	return runs
+}
+
+// TestSmallPartitionsShareRequests compares partitions that are read together with each of them alone.
+func TestSmallPartitionsShareRequests(t *testing.T) {
+	const partitions, segments = 50, 3
+	b := newFixture(t)
+	runs := b.smallPartitions(partitions, segments)
 	compact := func(runs []Run) (extents []string) {
 		task := Task{Number: 1, Encrypt: true, Kind: LogCompaction, Share: "default", Runs: runs, Output: segment.Object{Share: "default", Group: "maintenance"}}
 		task.Output.ID = segment.ID{Incarnation: 1, Session: 5, Sequence: segment.FirstTask + 1}

@@ -24,6 +24,7 @@ type reader struct {
 	damaged func(in *input, err error) // is told of inputs that are damaged or gone; may be nil
 	// buffers take turns for the parts of each, if nobody keeps the bytes of an input. New memory costs as much as a read.
 	buffers [2][]byte
+	joined  int64 // replaces maxJoinedBytes, unless it is 0
 }
 
 // input is one location, or a piece of a large one, and its bytes.
@@ -123,7 +124,7 @@ func (r *reader) getAll(ctx context.Context, all []*input, buffer []byte) (ready
 			first, last := requests[n-1][0], requests[n-1][len(requests[n-1])-1]
 			end := int64(last.Position) + int64(last.Length)
 			follows := last.Object == in.Object && int64(in.Position) >= end // shared bytes would be decrypted twice
-			if follows && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= maxJoinedBytes {
+			if follows && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= cmp.Or(r.joined, maxJoinedBytes) {
 				requests[n-1] = append(requests[n-1], in)
 				continue
 			}
@@ -154,13 +155,7 @@ func span(inputs []*input) (from, to int64) {
 func (r *reader) get(ctx context.Context, inputs []*input) {
 	first := inputs[0]
 	from, to := span(inputs)
-	var b []byte
-	err := r.w.attemptLong(ctx, to-from, func(ctx context.Context) error {
-		return r.pace.request(ctx, func() (err error) {
-			b, err = r.store.GetRange(ctx, segment.Key(r.w.deps.Cluster, first.Object), from, to-from)
-			return err
-		})
-	})
+	b, err := r.getRange(ctx, first.Object, from, to-from)
 	err = r.deniedOrGone(ctx, segment.Key(r.w.deps.Cluster, first.Object), err)
 	wanted := int64(0)
 	for _, in := range inputs {
@@ -175,6 +170,16 @@ func (r *reader) get(ctx context.Context, inputs []*input) {
 			in.err = in.Encryption.Apply(in.data, int64(in.Position))
 		}
 	}
+}
+
+func (r *reader) getRange(ctx context.Context, o segment.Object, from, length int64) (b []byte, err error) {
+	err = r.w.attemptLong(ctx, length, func(ctx context.Context) error {
+		return r.pace.request(ctx, func() (err error) {
+			b, err = r.store.GetRange(ctx, segment.Key(r.w.deps.Cluster, o), from, length)
+			return err
+		})
+	})
+	return b, err
 }
 
 // deniedOrGone explains the error of a read. S3 denies a missing object if the role may list only some prefixes.

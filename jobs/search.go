@@ -32,6 +32,7 @@ type searcher struct {
 	// The parts of a search have the same query, and a matcher for many values takes long to make.
 	query   *searchpb.Query
 	matcher *search.Matcher
+	nearby  neighbours
 }
 
 // next searches a part, and reports whether there may be another one.
@@ -39,7 +40,7 @@ func (s *searcher) next(ctx context.Context) bool {
 	asked := s.sched.Now()
 	t, err := s.source.TakeSearch(ctx)
 	if err != nil || t.Number == 0 {
-		s.query, s.matcher = nil, nil // they have the values
+		s.query, s.matcher, s.nearby = nil, nil, nil // they have the values
 		if err != nil && ctx.Err() == nil {
 			s.deps.Log.Warn("cannot ask for records to search, retrying", "error", err)
 		}
@@ -83,5 +84,5 @@ func (s *searcher) search(ctx context.Context, t *search.Task) (_ *searchpb.Resu
 	if t.Table != nil {
 		return s.searchRows(ctx, t, s.matcher, ofTopic)
 	}
-	return s.searchRecords(ctx, t, s.matcher)
+	return s.searchRecords(ctx, t)
 }

@@ -20,6 +20,9 @@ import (
 // maxSearchRead is the most bytes that a search reads at once. It reads the next ones meanwhile.
 const maxSearchRead = 8 << 20
 
+// searchRequests is among how many requests it divides them, because one connection is slower than the search.
+const searchRequests = 4
+
 // searchTurn is after how long a part ends, so that other searches get their turn. Its stored bytes say little if they are compressed well.
 const searchTurn = 10 * time.Second
 
@@ -43,7 +46,7 @@ type recordSearch struct {
 	headers  []record.Header // memory for those of one record
 }
 
-func (w *Worker) searchRecords(ctx context.Context, t *search.Task, m *search.Matcher) (*searchpb.Result, error) {
+func (w *searcher) searchRecords(ctx context.Context, t *search.Task) (*searchpb.Result, error) {
 	if len(t.Partitions) != 1 {
 		return nil, fmt.Errorf("a search for records has %d partitions", len(t.Partitions))
 	}
@@ -52,11 +55,14 @@ func (w *Worker) searchRecords(ctx context.Context, t *search.Task, m *search.Ma
 		return nil, err
 	}
 	asked, size := offsets.Set(t.Partitions[0].GetOffsets()), min(w.tableMemory(), maxSearchRead)
-	s := &recordSearch{reader: reader{w: w, store: store, pace: pace{w: w}}, task: t, matcher: m, wanted: asked.Within(int64(t.Plan.LogStart), asked.End())}
+	s := &recordSearch{reader: reader{w: w.Worker, store: store, pace: pace{w: w.Worker}, joined: size / searchRequests}, task: t, matcher: w.matcher}
+	s.wanted = asked.Within(int64(t.Plan.LogStart), asked.End())
 	s.until = w.sched.Now() + searchTurn
-	s.buffers = [2][]byte{make([]byte, size), make([]byte, size)}
 	inputs, end, err := s.inputs(ctx, uint32(size))
 	if err == nil {
+		if !w.nearby.fill(ctx, &s.reader, inputs, 2*size) {
+			s.buffers = [2][]byte{make([]byte, size), make([]byte, size)}
+		}
 		err = s.each(ctx, parts(inputs, size), func(in *input) error { return s.add(ctx, in) })
 	}
 	if errors.Is(err, errPartOver) {
@@ -65,7 +71,7 @@ func (w *Worker) searchRecords(ctx context.Context, t *search.Task, m *search.Ma
 		return nil, err
 	}
 	end = min(end, asked.End())
-	result := m.Result()
+	result := w.matcher.Result()
 	result.Partitions = []*searchpb.PartitionResult{{
 		Index: t.Partitions[0].GetIndex(), Next: end, Matches: s.matches, Unjudged: s.unjudged, Absent: asked.Within(0, end).Without(s.present),
 	}}
@@ -76,7 +82,11 @@ func (w *Worker) searchRecords(ctx context.Context, t *search.Task, m *search.Ma
 func (s *recordSearch) inputs(ctx context.Context, size uint32) (all []input, end int64, _ error) {
 	total := 0
 	for i := range s.task.Plan.Locations {
-		pieces, sound, err := s.pieces(ctx, &s.task.Plan.Locations[i], size)
+		whole, piece := &s.task.Plan.Locations[i], size
+		if whole.Length > size { // dividing a smaller one isn't worth the request for its marks
+			piece = uint32(s.joined)
+		}
+		pieces, sound, err := s.pieces(ctx, whole, piece)
 		if err != nil {
 			return nil, 0, err
 		}

@@ -239,3 +239,36 @@ func cpuTime(b *testing.B) time.Duration {
 	}
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
+
+func TestTheSearchesOfSmallPartitionsShareRequests(t *testing.T) {
+	const partitions, segments = 100, 3
+	b := newFixture(t)
+	runs, s := b.smallPartitions(partitions, segments), &searcher{Worker: b.worker}
+	searchAll := func(order []int, with, without string) {
+		t.Helper()
+		for _, p := range order {
+			result, err := s.search(t.Context(), searchTask(segment.PartitionPlan{Locations: runs[p].Locations}, idIn("0", "31", "32", "99"), 0, 2*segments))
+			if err != nil {
+				t.Fatal(err)
+			}
+			want := without
+			if slices.Contains([]int{0, 31, 32, 99}, p) {
+				want = with
+			}
+			if got := describeFound(result); !strings.Contains(got, want) {
+				t.Fatalf("partition %d: %s", p, got)
+			}
+		}
+	}
+	shuffled := rand.New(rand.NewPCG(1, 2)).Perm(partitions)
+	searchAll(slices.Sorted(slices.Values(shuffled)), "6 records before 6: [1 3 5], unjudged []", "6 records before 6: [], unjudged []")
+	if reads := len(b.stores["default"].asked); reads > 4*segments {
+		t.Errorf("%d reads", reads)
+	}
+	searchAll(shuffled, "[1 3 5], unjudged []", "[], unjudged []")
+	if err := b.stores["default"].Delete(t.Context(), segment.Key("main", runs[0].Locations[1].Object)); err != nil {
+		t.Fatal(err)
+	}
+	s.nearby = nil
+	searchAll(shuffled, "[1 5], unjudged [2 4]", "[], unjudged [2 4]")
+}
