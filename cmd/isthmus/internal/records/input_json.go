@@ -50,7 +50,7 @@ func (i Input) recordOf(o *objectReader, raw jsontext.Value) (*kgo.Record, error
 		return &kgo.Record{Partition: anyPartition, Value: value}, err
 	}
 	switch err := o.read(raw); {
-	case i.hasJSON() && (err != nil || !o.hasValue()):
+	case i.hasJSON() && (errors.Is(err, errShape) || !o.hasValue()):
 		return &kgo.Record{Partition: anyPartition, Value: text(raw)}, nil
 	case !utf8.Valid(raw):
 		return nil, errors.New("it is not UTF-8: write bytes that are not text as value_base64 or key_base64")

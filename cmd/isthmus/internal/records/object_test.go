@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -160,7 +159,7 @@ func libraryRecord(raw []byte) (*kgo.Record, error) {
 		}
 	}
 	var err error
-	if r.Timestamp, err = timestamp(jsontext.Value(o.Timestamp)); err != nil {
+	if r.Timestamp, err = timestamp(o.Timestamp); err != nil {
 		return nil, err
 	}
 	if r.Key, err = libraryText("key", o.Key, o.KeyBase64); err != nil {

@@ -217,9 +217,10 @@ func (e *encoder) single(s *slot, value protoreflect.Value) {
 func (e *encoder) scalar(s *slot, value protoreflect.Value) []byte {
 	b := protowire.AppendTag(e.out, s.number, s.wire)
 	tagEnd := len(b)
-	if s.kind == protoreflect.StringKind {
+	switch s.kind {
+	case protoreflect.StringKind:
 		b = protowire.AppendVarint(b, uint64(len(value.String())))
-	} else if s.kind == protoreflect.BytesKind {
+	case protoreflect.BytesKind:
 		b = protowire.AppendVarint(b, uint64(len(value.Bytes())))
 	}
 	e.out = s.appendScalar(b, value)
