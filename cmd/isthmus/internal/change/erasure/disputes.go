@@ -34,16 +34,17 @@ func (p *pass) hold(at place, r *searchpb.Result) bool {
 	if matches == 0 || !at.inMirror() || len(p.topic.plan.GetCopies()) <= 2 || p.condition.GetEveryRecord() || p.rechecks {
 		return false
 	}
-	p.held, p.heldBytes = append(p.held, heldResult{at, r}), p.heldBytes+proto.Size(r)+matches*matchOverhead
+	size := proto.Size(r) + matches*matchOverhead
+	p.held, p.ownBytes, p.heldBytes = append(p.held, heldResult{at, r}), p.ownBytes+size, p.heldBytes+size
 	return true
 }
 
-// settle passes the held results on, without the disputed matches. It does nothing unless they take at least some bytes.
+// settle passes the held results on, without the disputed matches. It does nothing unless those of all topics take at least some bytes.
 func (p *pass) settle(ctx context.Context, least int) error {
 	p.mu.Lock()
 	var held []heldResult
 	if p.heldBytes >= least {
-		held, p.held, p.heldBytes = p.held, nil, 0
+		held, p.held, p.ownBytes, p.heldBytes = p.held, nil, 0, p.heldBytes-p.ownBytes
 	}
 	p.mu.Unlock()
 	if len(held) == 0 {

@@ -13,6 +13,9 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -51,11 +54,13 @@ type Erasure struct {
 	Offsets   offsets.Set
 	Now       bool // tables expire their snapshots at once
 
-	task     *progress.Task
-	mu       sync.Mutex // held while a result is handled
-	searches []*topicSearch
-	ofValue  []int64 // how many records each value has found, with the histories of their keys
-	keyBytes int     // the memory of all keys
+	task      *progress.Task
+	parts     *semaphore.Weighted // that are being searched, in all topics
+	mu        sync.Mutex          // held while a result is handled
+	searches  []*topicSearch
+	ofValue   []int64 // how many records each value has found, with the histories of their keys
+	heldBytes int     // the memory of all held results
+	keyBytes  int     // the memory of all keys
 }
 
 // Search finds the records.
@@ -66,23 +71,30 @@ func (e *Erasure) Search(ctx context.Context) error {
 		return err
 	}
 	e.ofValue = make([]int64, max(search.Count(e.Condition), 1))
-	for _, t := range e.searches {
-		if err := e.findMatches(ctx, t); err != nil {
-			return err
-		}
+	e.parts = semaphore.NewWeighted(partsAtOnce)
+	if err := inParallel(ctx, e.searches, e.findMatches); err != nil {
+		return err
 	}
 	if err := e.checkFields(); err != nil {
 		return err
 	}
-	for _, t := range e.searches {
-		if err := e.findHistories(ctx, t); err != nil {
-			return err
-		}
+	if err := inParallel(ctx, e.searches, e.findHistories); err != nil {
+		return err
 	}
 	if err := e.patiently(ctx, func(ctx context.Context) (string, error) { return "", e.adoptUnjudged(ctx) }); err != nil {
 		return err
 	}
 	return e.findDeleted(ctx)
+}
+
+// inParallel works on as many topics as it takes to keep the workers busy with small ones.
+func inParallel[T any](ctx context.Context, topics []T, work func(context.Context, T) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(partsAtOnce)
+	for _, t := range topics {
+		group.Go(func() error { return work(ctx, t) })
+	}
+	return group.Wait()
 }
 
 // adoptUnjudged erases the unjudged records that a running erasure names anyway. If a topic has lost them before a mirror without the
@@ -143,19 +155,25 @@ func (e *Erasure) findDeleted(ctx context.Context) error {
 
 // plan fixes the ends of all topics. It leaves out the mirrors of other named topics, which a pattern often includes, because they follow anyway.
 func (e *Erasure) plan(ctx context.Context) error {
-	faults, follows := map[string]error{}, map[string]bool{}
-	for _, name := range e.Topics {
-		if follows[name] {
-			continue
-		}
+	plans, faults, follows := map[string]*controlpb.PlanSearchResponse{}, map[string]error{}, map[string]bool{}
+	err := inParallel(ctx, e.Topics, func(ctx context.Context, name string) error {
 		plan, err := e.planTopic(ctx, name)
-		if faults[name] = err; err != nil {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		plans[name], faults[name] = plan, err
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	for _, name := range e.Topics {
+		if follows[name] || faults[name] != nil {
 			continue
 		}
-		for _, c := range plan.GetCopies() {
+		for _, c := range plans[name].GetCopies() {
 			follows[c.GetTopic()] = true
 		}
-		e.searches = append(e.searches, newTopicSearch(name, plan))
+		e.searches = append(e.searches, newTopicSearch(name, plans[name]))
 	}
 	for _, name := range e.Topics {
 		if !follows[name] && faults[name] != nil {
@@ -241,10 +259,8 @@ func (e *Erasure) Start(ctx context.Context) (number uint64, err error) {
 		Token: make([]byte, 16), Incarnation: e.searches[0].plan.GetIncarnation(), Fields: e.Condition.GetFields(), Values: int32(search.Count(e.Condition)), Now: e.Now,
 	}
 	rand.Read(r.Token)
-	for _, t := range e.searches {
-		if err := e.checkCopies(ctx, t); err != nil {
-			return 0, err
-		}
+	if err := inParallel(ctx, e.searches, e.checkCopies); err != nil {
+		return 0, err
 	}
 	if slices.ContainsFunc(e.searches, func(t *topicSearch) bool { return len(t.undeleted()) > 0 }) {
 		defer func() {

@@ -51,8 +51,8 @@ type pass struct {
 	// see gets one result at a time.
 	see func(place, *searchpb.Result) error
 
-	held      []heldResult
-	heldBytes int
+	held     []heldResult
+	ownBytes int // of heldBytes
 }
 
 // run searches a set of offsets for each partition.
@@ -196,7 +196,11 @@ func (v *visit) search(ctx context.Context, pieces []*searchpb.Offsets) error {
 func (v *visit) ask(ctx context.Context, r *controlpb.SearchPartRequest) (result *searchpb.Result, _ error) {
 	var later *client.SearchLater
 	err := v.patiently(ctx, func(ctx context.Context) (waitsFor string, err error) {
+		if err := v.parts.Acquire(ctx, 1); err != nil {
+			return "", err
+		}
 		result, err = v.Cluster.SearchPart(ctx, r)
+		v.parts.Release(1)
 		if later, _ = errors.AsType[*client.SearchLater](err); later == nil {
 			return "", err
 		}

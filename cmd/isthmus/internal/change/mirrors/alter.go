@@ -38,6 +38,11 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 		return nil, err
 	}
 	p := &Plan{order: Order{Flags: r.Flags}}
+	for _, s := range all {
+		if from := s.GetMirror().GetSource(); from.GetKafka() == "" && !slices.Contains(p.order.Alike, from.GetTopic()) {
+			p.order.Alike = append(p.order.Alike, from.GetTopic())
+		}
+	}
 	for i, s := range all {
 		m := existing(s, changes[i].GetSettings())
 		if err := c.mayAlter(s, m); err != nil {

@@ -1,6 +1,7 @@
 package mirrors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,6 +154,9 @@ func (p *Plan) rolesStep(o *cli.Operator, cloud *setup.Flags, made *Made) setup.
 	}}
 }
 
+// givingGrants joins the preparations of a partner's mirrors, which are planned one by one.
+var givingGrants = &setup.Batch{}
+
 // grantsStep is one step, because a group should get all its offers at once.
 func (p *Plan) grantsStep(o *cli.Operator, made *Made) setup.Step {
 	var lines []string
@@ -164,10 +168,10 @@ func (p *Plan) grantsStep(o *cli.Operator, made *Made) setup.Step {
 		}
 		lines, changes = append(lines, text), append(changes, g.Put())
 	}
-	return setup.Step{Text: strings.Join(lines, "\n"), Commands: setup.ChangesAccess(changes...), Run: func() error {
+	return setup.Step{Text: strings.Join(lines, "\n"), Commands: setup.ChangesAccess(changes...), Part: &setup.Part{Batch: givingGrants, Run: func(ctx context.Context) error {
 		made.Grants = append(made.Grants, p.Grants()...)
-		return putGrants(o, p.Grants())
-	}}
+		return putGrants(ctx, o, p.Grants(), changes)
+	}}}
 }
 
 // Grants returns the grants that the preparation creates.
@@ -178,50 +182,63 @@ func (p *Plan) Roles() []Role { return p.roles }
 
 // Creation returns the steps that create the mirrors, and name each at talk. A refused mirror doesn't stop the others.
 func (p *Plan) Creation(o *cli.Operator, talk io.Writer, made *Made) (steps []setup.Step) {
-	var faults []error
 	missing := slices.DeleteFunc(slices.Clone(p.mirrors), func(m planned) bool { return m.exists })
+	faults, ended, refused := make([]error, len(missing)), 0, 0
+	batch := &setup.Batch{Around: func(run func() (int, error)) (int, error) {
+		made, err := run()
+		if ended += made; err == nil && ended < len(missing) {
+			return made, nil
+		}
+		return made - refused, cmp.Or(errors.Join(faults...), err)
+	}}
 	for i, m := range missing {
 		r := &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: m.CreateMirror}}
 		text := fmt.Sprintf("create the mirror %s of %s, in share %s, copied by group %s", m.GetTopic(), m.source(), m.GetShare(), m.GetSettings().GetGroup())
-		steps = append(steps, setup.Step{Text: text, Commands: setup.ChangesMirror(r), Run: func() error {
-			err := Change(o, r)
-			if err == nil {
-				made.Mirrors = append(made.Mirrors, m.GetTopic())
-				fmt.Fprintf(talk, "created mirror %s\n", m.GetTopic())
-			} else {
-				faults = append(faults, fmt.Errorf("create mirror %s: %w", m.GetTopic(), err))
+		create := func(ctx context.Context) error {
+			err := o.Client.ChangeMirror(ctx, r)
+			if err != nil {
+				faults[i] = fmt.Errorf("create mirror %s: %w", m.GetTopic(), err)
 			}
-			if i < len(missing)-1 && (err == nil || errors.As(err, new(*client.Refused))) {
+			if len(missing) > 1 && errors.As(err, new(*client.Refused)) {
+				refused++
 				return nil
 			}
-			return errors.Join(faults...)
-		}})
+			return faults[i]
+		}
+		steps = append(steps, setup.Step{Text: text, Commands: setup.ChangesMirror(r), Part: &setup.Part{Batch: batch, Run: create, Done: func() {
+			if faults[i] == nil {
+				made.Mirrors = append(made.Mirrors, m.GetTopic())
+				fmt.Fprintf(talk, "created mirror %s\n", m.GetTopic())
+			}
+		}}})
 	}
 	return steps
 }
 
 // putGrants creates grants, which may be the cluster's first. It fails if a group has yet to accept one.
-func putGrants(o *cli.Operator, all []client.AccessGrant) error {
-	return o.Within(func(ctx context.Context) error {
-		for _, g := range all {
-			if err := o.Client.PutGrant(ctx, g); err != nil {
-				return err
-			}
+func putGrants(ctx context.Context, o *cli.Operator, all []client.AccessGrant, changes []*controlpb.WallChange) error {
+	refusals, err := o.Client.PutAll(ctx, changes)
+	for i, why := range refusals {
+		if why != nil {
+			return fmt.Errorf("put grant %s: %w", all[i].Name, why)
 		}
-		w, err := o.Client.AccessConfig(ctx)
-		if err != nil {
-			return err
+	}
+	if err != nil {
+		return fmt.Errorf("put grants: %w", err)
+	}
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return err
+	}
+	var accept []string
+	have := grants.ByName(w)
+	for _, g := range all {
+		if have[g.Name].Waits || have[g.Name].Unasked {
+			accept = append(accept, grants.AcceptCommand(g))
 		}
-		var accept []string
-		have := grants.ByName(w)
-		for _, g := range all {
-			if have[g.Name].Waits || have[g.Name].Unasked {
-				accept = append(accept, grants.AcceptCommand(g))
-			}
-		}
-		if len(accept) > 0 {
-			return fmt.Errorf("groups must agree to work for a mirror. Pass these commands on to their members or an admin, and then try again:\n  %s", strings.Join(accept, "\n  "))
-		}
-		return nil
-	})
+	}
+	if len(accept) > 0 {
+		return fmt.Errorf("groups must agree to work for a mirror. Pass these commands on to their members or an admin, and then try again:\n  %s", strings.Join(accept, "\n  "))
+	}
+	return nil
 }

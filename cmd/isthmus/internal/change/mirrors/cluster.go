@@ -19,6 +19,7 @@ import (
 type Cluster struct {
 	reading.Cluster
 
+	// Clusters share these maps, so a change needs a copy.
 	shareOf map[string]string // by topic
 	topics  map[string]topic.Topic
 	mirrors map[string]*mirrorpb.Status
@@ -41,7 +42,7 @@ func From(ctx context.Context, r reading.Cluster, further ...reading.Part) (*Clu
 		return nil, err
 	}
 	c := &Cluster{Cluster: r, shareOf: map[string]string{}, topics: map[string]topic.Topic{}, mirrors: map[string]*mirrorpb.Status{}}
-	c.formats = &formats{of: map[string]written{}}
+	c.formats = &formats{of: map[string]written{}, misfits: map[[2]string]string{}}
 	c.Rights.Admin = c.Rights.Admin || c.Open
 	for _, s := range r.Mirrors.GetMirrors() {
 		c.mirrors[s.GetTopic()] = s
@@ -105,7 +106,9 @@ func (c *Cluster) Only(f reach.Facts, names []string) *Cluster {
 func (c *Cluster) With(f reach.Facts, more ...topic.Topic) *Cluster {
 	next := *c
 	next.AccessConfig, next.Reach = f.AccessConfig, f.Map()
-	next.shareOf, next.topics, next.mirrors = maps.Clone(c.shareOf), maps.Clone(c.topics), maps.Clone(c.mirrors)
+	if len(more) > 0 {
+		next.shareOf, next.topics = maps.Clone(c.shareOf), maps.Clone(c.topics)
+	}
 	for _, t := range more {
 		next.shareOf[t.Name], next.topics[t.Name] = t.Share, t
 	}
@@ -115,6 +118,7 @@ func (c *Cluster) With(f reach.Facts, more ...topic.Topic) *Cluster {
 // Without returns the cluster as it will be after a mirror was deleted.
 func (c *Cluster) Without(mirror string) *Cluster {
 	next := c.With(c.Reach.WithoutMirror(mirror))
+	next.shareOf, next.topics, next.mirrors = maps.Clone(c.shareOf), maps.Clone(c.topics), maps.Clone(c.mirrors)
 	delete(next.shareOf, mirror)
 	delete(next.topics, mirror)
 	delete(next.mirrors, mirror)
@@ -137,6 +141,7 @@ func (c *Cluster) After(p *Plan) *Cluster {
 		f = f.WithRole(r.Share, client.ShareRole{Group: r.Group, Role: r.Access})
 	}
 	next := c.With(f)
+	next.shareOf, next.mirrors = maps.Clone(c.shareOf), maps.Clone(c.mirrors)
 	for _, m := range p.mirrors {
 		if !m.exists {
 			next.shareOf[m.GetTopic()] = m.GetShare()

@@ -36,6 +36,8 @@ type Order struct {
 	JobsGroup string
 	DryRun    bool // only the filter is planned, so Share may be missing
 
+	Alike []string // topics of this cluster whose mirrors are about to get the same filter, and which are worth reading ahead
+
 	GroupImplied bool // the group of Settings is from a variable, which an agent's environment has too
 
 	Reader string // the group that is about to get the mirrors instead of their sources, if any. They may get another filter

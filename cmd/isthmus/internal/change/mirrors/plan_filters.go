@@ -93,6 +93,11 @@ func (p *Plan) Refilter() *controlpb.AlterMirror { return p.refilter }
 func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *Cluster, m planned, was *mirrorpb.Filter) (*filter.Rules, error) {
 	f := m.GetSettings().GetFilter()
 	rules, err := filter.Parse(f)
+	if errors.Is(err, filter.ErrNoFormat) || (err == nil && NewFormat(was, f)) {
+		if err := p.learnFormats(ctx, o, c, m); err != nil {
+			return nil, err
+		}
+	}
 	if errors.Is(err, filter.ErrNoFormat) {
 		if f.Format, err = p.usualFormat(ctx, o, c, p.order.Flags, m); err == nil {
 			rules, err = filter.Parse(f)
@@ -107,7 +112,7 @@ func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *Cluster, 
 	if err := c.checkFormat(ctx, o, p.order.Flags, m, was, f); err != nil {
 		return nil, usage.Error{Err: err}
 	}
-	if err := c.checkPaths(ctx, o, p.order.Flags, m, was, f); err != nil {
+	if err := p.checkPaths(ctx, o, c, p.order.Flags, m, was, f); err != nil {
 		return nil, usage.Error{Err: err}
 	}
 	if err := rules.SuitCompaction(); err != nil && c.compacts(m) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/records"
@@ -24,6 +25,8 @@ const (
 	formatRecords = 100
 	// formatTime is how long a command reads records in this cluster for their formats. For further topics it relies on their schemas.
 	formatTime = 5 * time.Second
+	// TrialsAtOnce is how many topics a command reads at once. Each takes connections and buffers of its own.
+	TrialsAtOnce = 8
 )
 
 // written is what is known about how a source's values are written.
@@ -34,10 +37,57 @@ type written struct {
 	schemas           bool // the topic has schemas, or the agents' file a registry
 }
 
-// formats remembers that for each source.
+// formats remembers what the newest records of each source have shown.
 type formats struct {
-	of    map[string]written
-	spent time.Duration
+	of      map[string]written
+	misfits map[[2]string]string // by source and paths: why a filter can read none of them; empty: it can
+
+	readers int
+	since   time.Time // when the present readers began
+	spent   time.Duration
+}
+
+// within limits a read to what is left of formatTime. Reads that overlap count once.
+func (f *formats) within(ctx context.Context) (_ context.Context, done func()) {
+	if f.readers++; f.readers == 1 {
+		f.since = time.Now()
+	}
+	ctx, cancel := context.WithDeadline(ctx, f.since.Add(formatTime-f.spent))
+	return ctx, func() {
+		cancel()
+		if f.readers--; f.readers == 0 {
+			f.spent += time.Since(f.since)
+		}
+	}
+}
+
+// forSources reads the source of a mirror, and beside it those for which the same is about to be planned.
+func (p *Plan) forSources(ctx context.Context, c *Cluster, m planned, read func(context.Context, planned) error) error {
+	all := []planned{m}
+	for _, other := range p.mirrors {
+		if !other.exists && other.source() != m.source() {
+			all = append(all, other)
+		}
+	}
+	for _, name := range p.order.Alike {
+		if _, exists := c.topics[name]; exists && name != m.source() {
+			all = append(all, planned{CreateMirror: &controlpb.CreateMirror{Source: name, Settings: m.GetSettings()}})
+		}
+	}
+	job := bulk.Job{Items: len(all), Doing: "reading the newest records", AtOnce: TrialsAtOnce}
+	_, err := job.Run(ctx, func(ctx context.Context, i int) error { return read(ctx, all[i]) })
+	return err
+}
+
+// learnFormats finds out about all sources when the first is needed.
+func (p *Plan) learnFormats(ctx context.Context, o *cli.Operator, c *Cluster, m planned) error {
+	if _, known := c.formats.of[m.source()]; known {
+		return nil
+	}
+	return p.forSources(ctx, c, m, func(ctx context.Context, m planned) error {
+		_, err := c.written(ctx, o, p.order.Flags, m)
+		return err
+	})
 }
 
 func (c *Cluster) written(ctx context.Context, o *cli.Operator, x *FilterFlags, m planned) (w written, err error) {
@@ -128,13 +178,13 @@ func hasRecords(ctx context.Context, o *cli.Operator, t topic.Topic) (bool, erro
 
 // readFormats reads a topic of this cluster at the command's brokers, or else has an agent read it. It returns nil if neither can.
 func (c *Cluster) readFormats(ctx context.Context, o *cli.Operator, x *FilterFlags, m planned) (found *mirrorpb.Formats) {
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, formatTime-c.formats.spent)
-	defer cancel()
+	ctx, done := c.formats.within(ctx)
+	defer done()
 	var err error
 	t, group := c.topics[m.GetSource()], m.GetSettings().GetGroup()
 	if x.reachable(ctx) {
-		found, err = records.Trial{Brokers: *x.brokers, Source: c.originOf(m).ids, Last: formatRecords}.Formats(ctx)
+		trial := records.Trial{Brokers: *x.brokers, Source: c.originOf(m).ids, Last: formatRecords}
+		bulk.Aside(ctx, func() { found, err = trial.Formats(ctx) })
 	}
 	_, granted := c.Reach.Longest(client.AccessGrant{Group: group, Access: grants.Fetch, Share: t.Share, Topic: t.Name})
 	if found == nil && granted && c.Rights.ActsFor(group) && c.Runs(group, controlpb.RoleMirror) {
@@ -143,7 +193,7 @@ func (c *Cluster) readFormats(ctx context.Context, o *cli.Operator, x *FilterFla
 			found = a.GetTopics()[0].GetFormats()
 		}
 	}
-	if c.formats.spent += time.Since(began); found == nil && err != nil && o.Verbose {
+	if found == nil && err != nil && o.Verbose {
 		o.Note("cannot read the records of %s: %v", t.Name, err)
 	}
 	return found

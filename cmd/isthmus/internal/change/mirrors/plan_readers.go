@@ -53,7 +53,7 @@ func (p *Plan) otherUse(c *Cluster) string {
 	if name := p.otherTopic(c); name != "" && !c.hasRecords(p.order.Reader, p.share.Name, name) {
 		return fmt.Sprintf("has the topic %s, which the agents of group %s could then read too", name, p.order.Reader)
 	}
-	offered := c.Reach.WithGrants(c.Offers...).Map() // a group accepts an offer without asking the owner again
+	offered := c.Reach.Offered()
 	for _, m := range p.mirrors {
 		if m.exists {
 			continue

@@ -37,8 +37,11 @@ func (p *Plan) checkTerms(context.Context) error {
 
 // waysTo returns the partner's usable ways to a topic after the plan, apart from those through a mirror that it is meant to have.
 func (p *Plan) waysTo(share, source, mirror string) []reach.Way {
-	_, below := mirrortext.Around(p.next.Reach.Mirrors, mirror)
-	return slices.DeleteFunc(p.next.Reach.WithGrants(p.next.Offers...).Map().Ways(p.wish.Group, share, source), func(w reach.Way) bool {
+	var below []mirrortext.Mirror
+	if p.next.Reach.FirstCopy(mirror) != "" {
+		_, below = mirrortext.Around(p.next.Reach.Mirrors, mirror)
+	}
+	return slices.DeleteFunc(p.next.Reach.Offered().Ways(p.wish.Group, share, source), func(w reach.Way) bool {
 		meant := mirror != "" && (w.Topic == mirror || slices.ContainsFunc(below, func(m mirrortext.Mirror) bool { return m.Topic == w.Topic }))
 		return meant || w.Obstacle == reach.Closed
 	})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
@@ -22,12 +21,10 @@ func (p *Plan) planTopics(context.Context) error {
 			continue
 		}
 		p.next, p.newTopics = p.next.With(p.Facts(), topic.Topic{Name: w.Topic, Share: w.Share}), append(p.newTopics, w.Topic)
-		p.add(preparing, setup.Step{Text: fmt.Sprintf("create the topic %s, in share %s", w.Topic, w.Share), Run: func() error {
-			return p.O.Within(func(ctx context.Context) error {
-				_, err := topics.Create(ctx, p.O, topics.New{Name: w.Topic, Partitions: 1, Configs: map[string]string{topic.ShareConfig: w.Share}})
-				return err
-			})
-		}})
+		p.addPart(preparing, fmt.Sprintf("create the topic %s, in share %s", w.Topic, w.Share), func(ctx context.Context) error {
+			_, err := topics.Create(ctx, p.O, topics.New{Name: w.Topic, Partitions: 1, Configs: map[string]string{topic.ShareConfig: w.Share}})
+			return err
+		})
 	}
 	return nil
 }
@@ -44,7 +41,7 @@ func (p *Plan) planTables(ctx context.Context) error {
 		case p.wish.Declared && w.source == "", !exists && !isMirror && !slices.Contains(p.newTopics, w.Topic):
 			continue
 		case exists:
-			_, has, err := p.O.Client.Table(ctx, w.Topic)
+			has, err := p.hasTable(ctx, w.Topic)
 			if err != nil {
 				return err
 			} else if has {
@@ -59,16 +56,29 @@ func (p *Plan) planTables(ctx context.Context) error {
 // createTable gives a topic a table. Without settings, it has a column for each field.
 func (p *Plan) createTable(name string, settings *table.Settings) {
 	p.newTables = append(p.newTables, name)
-	p.add(creatingTables, setup.Step{Text: "create the table of " + name, Run: func() error {
-		return p.O.Within(func(ctx context.Context) error {
-			if settings != nil {
-				return p.O.Client.CreateTable(ctx, name, settings)
-			}
-			format, err := schemas.TableFormat(ctx, p.O, name, table.JSON) // a value that is no JSON object stays whole, in kafka_value
-			if err != nil {
-				return err
-			}
-			return p.O.Client.CreateTable(ctx, name, &table.Settings{Format: format, Freshness: table.DefaultFreshness})
-		})
-	}})
+	p.addPart(creatingTables, "create the table of "+name, func(ctx context.Context) error {
+		if settings != nil {
+			return p.O.Client.CreateTable(ctx, name, settings)
+		}
+		format, err := schemas.TableFormat(ctx, p.O, name, table.JSON) // a value that is no JSON object stays whole, in kafka_value
+		if err != nil {
+			return err
+		}
+		return p.O.Client.CreateTable(ctx, name, &table.Settings{Format: format, Freshness: table.DefaultFreshness})
+	})
+}
+
+// hasTable reports whether a topic has a table now.
+func (p *Plan) hasTable(ctx context.Context, name string) (bool, error) {
+	if p.tables == nil {
+		all, err := p.O.Client.Tables(ctx)
+		if err != nil {
+			return false, err
+		}
+		p.tables = map[string]bool{}
+		for _, t := range all {
+			p.tables[t.Topic] = true
+		}
+	}
+	return p.tables[name], nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
@@ -117,15 +116,14 @@ func (p *Plan) freeName(g client.AccessGrant) string {
 		base = p.wish.Name
 	}
 	base = base[:min(len(base), segment.MaxName-len("-1000"))]
-	taken := grants.ByName(p.next.AccessConfig)
-	maps.Copy(taken, grants.ByName(p.was.AccessConfig))
-	for _, i := range p.was.Invitations {
-		if i.Name != base || i.Grant.Group != g.Group {
-			taken[i.Name] = i.Grant
-		}
+	isTaken := func(name string) bool {
+		named := func(x client.AccessGrant) bool { return x.Name == name }
+		has := func(all []client.AccessGrant) bool { return slices.ContainsFunc(all, named) }
+		return has(p.next.Grants) || has(p.next.Offers) || has(p.was.Grants) || has(p.was.Offers) ||
+			slices.ContainsFunc(p.was.Invitations, func(i client.Invitation) bool { return i.Name == name && (name != base || i.Grant.Group != g.Group) })
 	}
 	for name, n := base, 2; ; name, n = fmt.Sprintf("%s-%d", base, n), n+1 {
-		if _, is := taken[name]; !is {
+		if !isTaken(name) {
 			return name
 		}
 	}
@@ -181,23 +179,4 @@ func (p *Plan) forget(g client.AccessGrant) {
 	f.Offers = slices.DeleteFunc(slices.Clone(f.Offers), func(x client.AccessGrant) bool { return x.Name == g.Name })
 	p.assume(f)
 	p.touched[roleUse{g.Share, g.Access}] = true
-}
-
-func (p *Plan) changeGrant(phase int, text, name string, change *controlpb.WallChange, done func()) {
-	p.changed = append(p.changed, name)
-	p.add(phase, setup.Step{Text: text, Commands: setup.ChangesAccess(change), Run: func() error {
-		if IsOwn(p.was.Grants, p.wish.Group) || IsOwn(p.next.Grants, p.wish.Group) { // earlier steps may have changed its copies
-			if err := p.checkSeen(); err != nil {
-				return err
-			}
-		}
-		err := p.O.Within(func(ctx context.Context) error {
-			_, err := p.O.Client.ChangeIfUnchanged(ctx, client.CheckedChange{What: "change grant " + name, Change: change, Was: p.expected()})
-			return err
-		})
-		if err == nil {
-			done()
-		}
-		return err
-	}})
 }

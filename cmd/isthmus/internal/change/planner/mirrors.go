@@ -10,13 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
@@ -53,8 +51,12 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 		order.Start = mirrors.StartAt(have.Start)
 	}
 	for _, t := range p.wish.Put {
-		if t.Copy != nil {
-			order.Sources = append(order.Sources, t.Grant.Topic)
+		if t.Copy == nil {
+			continue
+		}
+		order.Sources = append(order.Sources, t.Grant.Topic)
+		if exists := p.was.Mirror(t.Grant.Topic+"-"+share) != nil; exists == has && (t.Copy.Filter == c.Filter || proto.Equal(t.Copy.Filter, c.Filter)) {
+			order.Alike = append(order.Alike, t.Grant.Topic)
 		}
 	}
 	plan, err := p.next.Prepare(ctx, p.O, order)
@@ -78,7 +80,7 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 		if err := p.previewKeysRole(ctx, m); err != nil {
 			return "", "", err
 		}
-		p.add(creatingMirrors, p.checked(creation[0]))
+		p.addChecked(creatingMirrors, creation[0])
 		p.Mirrors = append(p.Mirrors, Mirror{Name: name, Source: g.Topic, Filter: m.Filter.Proto(), Created: true})
 		return name, share, nil
 	}
@@ -213,13 +215,13 @@ func (p *Plan) isPartners(m mirrortext.Mirror) bool {
 
 // otherUse says who else depends on a mirror, or nothing. An offer counts, because a group accepts without asking the owner again.
 func (p *Plan) otherUse(m mirrortext.Mirror) string {
-	for _, group := range p.was.Reach.WithGrants(p.was.Offers...).Map().Dependents(m.Share, m.Topic) {
+	for _, group := range p.was.Reach.Offered().Dependents(m.Share, m.Topic) {
 		if group != p.wish.Group {
 			return "group " + group + " reads it too"
 		}
 	}
-	if _, copies := mirrortext.Around(p.was.Reach.Mirrors, m.Topic); len(copies) > 0 {
-		return "it has the mirror " + copies[0].Topic
+	if name := p.was.Reach.FirstCopy(m.Topic); name != "" {
+		return "it has the mirror " + name
 	}
 	return ""
 }
@@ -242,7 +244,7 @@ func (p *Plan) planChange(ctx context.Context, m mirrortext.Mirror, change *cont
 	refilters := !proto.Equal(was, next)
 	p.noteFilter(m.Source, m.Filter, next)
 	// Until a partner has joined, "from now on" is the same as from the start. An interrupted plan may have made the mirror before its invitation.
-	_, hasTable, err := p.O.Client.Table(ctx, m.Topic) // which it can query without joining
+	hasTable, err := p.hasTable(ctx, m.Topic) // which it can query without joining
 	if err != nil {
 		return err
 	}
@@ -298,7 +300,7 @@ func (p *Plan) noteFilter(source string, was *mirrortext.Filter, next *mirrorpb.
 
 // deleteMirrors deletes the partner's mirrors of a source, apart from one that it keeps, those that it still has a grant for, and those
 // that others use.
-func (p *Plan) deleteMirrors(ctx context.Context, source, keep string) error {
+func (p *Plan) deleteMirrors(source, keep string) {
 	p.dropCopiersOfMissingMirrors(source, keep)
 	for _, m := range p.next.Reach.Mirrors {
 		if m.Source != source || m.SourceShare == "" || m.Topic == keep || !p.isPartners(m) {
@@ -320,11 +322,8 @@ func (p *Plan) deleteMirrors(ctx context.Context, source, keep string) error {
 		}
 		p.DeletesRecords = true
 		staysOpen := slices.ContainsFunc(p.next.Grants, func(g client.AccessGrant) bool { return g.Group == p.wish.Group && g.Share == m.Share })
-		if err := p.warnOfLoss(ctx, m, "This deletes the topic "+m.Topic+" with its %s.", staysOpen); err != nil {
-			return err
-		}
+		p.losses = append(p.losses, loss{m, staysOpen})
 	}
-	return nil
 }
 
 // deleteMirror purges the mirror too. Its objects would otherwise stay readable for as long as it can be restored.
@@ -338,57 +337,18 @@ func (p *Plan) dropCopiersGrant(mirror, share string) {
 		if g.Group == p.wish.Group || g.Access != controlpb.RoleProduce || g.Share != share || g.Topic != mirror || g.Prefix || p.mayChange(g) != nil {
 			continue
 		}
-		p.add(tidying, p.checked(setup.Step{Text: "delete the grant " + describeGrant(g), Run: func() error {
-			return revocation.UnlessNotFound(p.O.Within(func(ctx context.Context) error { return p.O.Client.RemoveGrant(ctx, g.Name) }))
-		}}))
+		p.addChecked(tidying, setup.Step{Text: "delete the grant " + describeGrant(g), Part: &setup.Part{Run: func(ctx context.Context) error {
+			return revocation.UnlessNotFound(p.O.Client.RemoveGrant(ctx, g.Name))
+		}}})
 	}
 }
 
 func (p *Plan) changeMirror(phase int, text string, r *controlpb.ChangeMirrorRequest) {
-	p.add(phase, p.checked(setup.Step{Text: text, Commands: setup.ChangesMirror(r), Run: func() error {
-		if err := mirrors.Change(p.O, r); err != nil {
+	p.addChecked(phase, setup.Step{Text: text, Commands: setup.ChangesMirror(r), Part: &setup.Part{Run: func(ctx context.Context) error {
+		if err := p.O.Client.ChangeMirror(ctx, r); err != nil {
 			return fmt.Errorf("change mirror %s: %w", cmp.Or(r.GetDelete(), r.GetCreate().GetTopic(), r.GetAlter().GetTopic()), err)
 		}
-		if r.GetAlter().GetHistory() || r.GetDelete() != "" {
-			mirrors.AwaitAgents(p.O)
-		}
+		p.batches.awaitsAgents = p.batches.awaitsAgents || r.GetAlter().GetHistory() || r.GetDelete() != ""
 		return nil
-	}}))
-}
-
-// warnOfLoss counts the records that a mirror loses, and those that are unread. format takes the first count. staysOpen says that the
-// partner keeps its role at the bucket.
-func (p *Plan) warnOfLoss(ctx context.Context, m mirrortext.Mirror, format string, staysOpen bool) error {
-	n, known, err := p.O.Client.Expiring(ctx, m.Topic, 0, -1)
-	if err != nil || !p.was.Rights.Decides(m.Share) { // an owner of the source may delete a mirror that it can't look into
-		p.warn(format, "records")
-		return nil //nolint:nilerr // the warning then has no number
-	}
-	if n == 0 && known {
-		return nil
-	}
-	count := words.CountOf(n, "copied record")
-	if !known {
-		count = humanize.Comma(n) + " or more copied records"
-	}
-	p.warn(format+" %s", count, p.unread(ctx, m.Topic))
-	_, hasTable, err := p.O.Client.Table(ctx, m.Topic)
-	if stays := "The bucket keeps the deleted bytes for about an hour"; hasTable && staysOpen {
-		p.warn("%s. The table is emptied too, but its snapshots keep the rows for 38 hours.", stays)
-	} else if staysOpen {
-		p.warn("%s.", stays)
-	}
-	return err
-}
-
-// unread says how far the consumer groups of a mirror are.
-func (p *Plan) unread(ctx context.Context, name string) string {
-	page, err := p.O.Client.Readers(ctx, client.ReadersQuery{Topic: name, Sort: "-records", Limit: 1})
-	switch {
-	case err != nil || len(page.Rows) == 0:
-		return "It isn't known how far " + p.wish.Group + " has read."
-	case page.Rows[0].Records > 0:
-		return fmt.Sprintf("%s has yet to read up to %s.", page.Rows[0].Name, humanize.Comma(page.Rows[0].Records))
-	}
-	return p.wish.Group + "'s consumer groups have read everything."
+	}}})
 }

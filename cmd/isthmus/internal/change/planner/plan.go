@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
@@ -50,11 +51,14 @@ type Plan struct {
 	next    *mirrors.Cluster              // as the steps so far leave it
 	seen    map[string]client.AccessGrant // the group's grants, as Apply expects them before its next step
 	phases  [phases][]setup.Step
+	batches batches
 	wanted  []wantedGrant
 	touched map[roleUse]bool // roles that may no longer be needed
 	changed []string         // names of the grants and mirrors that the steps change
 
 	newTopics, newTables []string
+	tables               map[string]bool // the topics that have one now; nil: not read yet
+	losses               []loss          // that are yet to be counted
 
 	invitation *invitation
 	roleFacts  map[string]client.BucketRoleFacts // by group
@@ -167,6 +171,8 @@ func (x Planner) Plan(ctx context.Context, v *mirrors.Cluster, w Wish) (*Plan, e
 		Planner: x, wish: w, was: v, next: v.With(v.Reach.Facts), Before: partners.Of(v.Partners(), w.Group), seen: seenGrants(v.AccessConfig, v.Rights, w.Group),
 		touched: map[roleUse]bool{}, roleFacts: map[string]client.BucketRoleFacts{},
 	}
+	task := progress.Begin(ctx, "planning")
+	defer task.End()
 	if err := p.checkGuest(); err != nil {
 		return nil, err
 	}
@@ -181,7 +187,8 @@ func (x Planner) Plan(ctx context.Context, v *mirrors.Cluster, w Wish) (*Plan, e
 	// Reading comes first, because it decides which table the partner gets.
 	tables := slices.DeleteFunc(slices.Clone(w.Put), func(t Topic) bool { return t.Grant.Access != grants.Table })
 	others := slices.DeleteFunc(slices.Clone(w.Put), func(t Topic) bool { return t.Grant.Access == grants.Table })
-	for _, t := range append(others, tables...) {
+	for i, t := range append(others, tables...) {
+		task.Set("planning topic %d of %d for %s", i+1, len(w.Put), w.Group)
 		if err := p.put(ctx, t); err != nil {
 			return nil, err
 		}
@@ -192,7 +199,7 @@ func (x Planner) Plan(ctx context.Context, v *mirrors.Cluster, w Wish) (*Plan, e
 		}
 	}
 	for _, plan := range []func(context.Context) error{
-		p.restartMirrors, p.planTopics, p.planTables, p.planInvitation, p.planPasswords, p.planGrants, p.planServers, p.planRoles,
+		p.warnOfLosses, p.restartMirrors, p.planTopics, p.planTables, p.planInvitation, p.planPasswords, p.planGrants, p.planServers, p.planRoles,
 		p.checkTerms, p.checkKeptFilters, p.noteFormerFilters, p.warnOfOwners,
 	} {
 		if err := plan(ctx); err != nil {

@@ -21,7 +21,8 @@ func (p *Plan) remove(ctx context.Context, r Removal) error {
 		if err := p.removeGrant(x.Grant); err != nil || !x.IsCopy() || x.Mirror.Share != mirrortext.ShareFor(p.wish.Group) {
 			return err
 		}
-		return p.deleteMirrors(ctx, x.Name, "")
+		p.deleteMirrors(x.Name, "")
+		return nil
 	}
 	if source, _, isCopy := p.sourceOf(r.Topic); isCopy {
 		r.Topic = source
@@ -56,9 +57,7 @@ func (p *Plan) remove(ctx context.Context, r Removal) error {
 	}
 	p.touchMirrorShares()
 	for _, source := range sources {
-		if err := p.deleteMirrors(ctx, source, ""); err != nil {
-			return err
-		}
+		p.deleteMirrors(source, "")
 	}
 	return nil
 }

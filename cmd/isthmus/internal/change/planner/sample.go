@@ -7,9 +7,14 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/records"
 	"github.com/isthmusdata/isthmus/internal/field"
@@ -39,21 +44,33 @@ func (p *Plan) Samples(at brokers.Config) map[string]Sample {
 	all := map[string]Sample{}
 	ctx, cancel := context.WithTimeout(p.O.Life, sampleTimeout)
 	defer cancel()
+	defer progress.Begin(ctx, "trying the filters on the newest records").End()
+	var mu sync.Mutex
+	var trials errgroup.Group
+	trials.SetLimit(mirrors.TrialsAtOnce)
 	for _, m := range p.Mirrors {
-		t, _ := p.was.Topic(m.Source)
-		if m.Filter == nil {
+		if m.Filter == nil || ctx.Err() != nil {
 			continue
 		}
+		t, _ := p.was.Topic(m.Source)
 		trial := records.Trial{
 			Brokers: at, Source: &mirrorpb.Source{Topic: t.Name, TopicId: t.ID[:]}, Filter: m.Filter, Compacted: t.Config.Cleanup.Keyed(), Last: sampled, Notes: io.Discard,
 		}
-		tried, err := trial.Run(ctx)
-		if err == nil {
-			all[m.Name], err = sampleOf(m, tried)
-		}
-		if err != nil && p.O.Verbose {
-			p.O.Note("cannot try the filter on %s: %v", m.Source, err)
-		}
+		trials.Go(func() error {
+			tried, err := trial.Run(ctx)
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil {
+				all[m.Name], err = sampleOf(m, tried)
+			}
+			if err != nil {
+				return fmt.Errorf("cannot try the filter on %s: %w", m.Source, err)
+			}
+			return nil
+		})
+	}
+	if err := trials.Wait(); err != nil && p.O.Verbose {
+		p.O.Note("%v", err)
 	}
 	return all
 }

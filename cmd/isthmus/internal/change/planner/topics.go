@@ -88,7 +88,7 @@ func (p *Plan) put(ctx context.Context, t Topic) (err error) {
 	if (g.Access != grants.Fetch && g.Access != grants.Table) || g.Prefix || g.Topic == "" {
 		return nil
 	}
-	return p.endOtherAccess(ctx, g, &p.wanted[len(p.wanted)-1])
+	return p.endOtherAccess(g, &p.wanted[len(p.wanted)-1])
 }
 
 // plannedCopy returns the mirror that the wish has already chosen for a grant's topic.
@@ -125,7 +125,7 @@ func (p *Plan) noteWider(x partners.Topic, source client.AccessGrant, want *want
 
 // endOtherAccess removes the ways to a source that the wanted grant replaces: those with its access, and those that would put a filter
 // beside the whole topic.
-func (p *Plan) endOtherAccess(ctx context.Context, source client.AccessGrant, want *wantedGrant) error {
+func (p *Plan) endOtherAccess(source client.AccessGrant, want *wantedGrant) error {
 	var next *mirrorpb.Filter
 	if m, _ := p.next.Reach.Mirror(want.Topic); want.source != "" {
 		next = m.Filter.Proto()
@@ -171,7 +171,8 @@ func (p *Plan) endOtherAccess(ctx context.Context, source client.AccessGrant, wa
 	if want.source == "" && want.Access == grants.Fetch && p.was.Rights.Decides(mirrortext.ShareFor(p.wish.Group)) { // its mirror may be gone, and the role still open
 		p.touched[roleUse{mirrortext.ShareFor(p.wish.Group), grants.Fetch}] = true
 	}
-	return p.deleteMirrors(ctx, source.Topic, want.Topic)
+	p.deleteMirrors(source.Topic, want.Topic)
+	return nil
 }
 
 // copies reports whether the wish asks for a mirror of a topic.

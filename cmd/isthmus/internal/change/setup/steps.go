@@ -1,11 +1,15 @@
 package setup
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -16,22 +20,76 @@ type Step struct {
 	Text     string               // a line for each part
 	Commands []*controlpb.Command // as the leader would write them, for a rehearsal. A step at a cloud has none
 	Run      func() error
+	Part     *Part // in place of Run
 }
 
-// Run makes the steps in order, up to the first that fails.
+// Part is a step that needn't wait for its neighbours of the same batch. They work as the items of a bulk.Job.
+type Part struct {
+	Batch *Batch
+	Run   func(context.Context) error
+	Done  func() // called in the order of the steps, if Run has succeeded; may be nil
+}
+
+// Batch makes up to bulk.AtOnce parts in one go.
+type Batch struct {
+	// Around calls run, and may do what all parts need before or afterwards. Both return how many were made. It may be nil.
+	Around func(run func() (made int, _ error)) (made int, _ error)
+}
+
+// Run makes the steps in order. It begins none after one has failed.
 func Run(o *cli.Operator, steps []Step) error {
-	for i, s := range steps {
-		if o.Verbose {
-			fmt.Fprintf(o.Err, "step %d of %d: %s\n", i+1, len(steps), printable.Line(strings.ReplaceAll(s.Text, "\n", "; ")))
+	task := progress.Begin(o.Life, "")
+	defer task.End()
+	for done := 0; done < len(steps); {
+		next := steps[done:min(done+bulk.AtOnce, len(steps))]
+		alone := func(s Step) bool { return s.Part == nil || next[0].Part == nil || s.Part.Batch != next[0].Part.Batch }
+		if at := slices.IndexFunc(next, alone); at >= 0 {
+			next = next[:max(at, 1)]
 		}
-		if err := s.Run(); err != nil {
-			if i > 0 {
-				o.Note("%d of %d steps were made, and the same command continues from there", i, len(steps))
+		for i, s := range next {
+			text := fmt.Sprintf("step %d of %d: %s", done+i+1, len(steps), printable.Line(strings.ReplaceAll(s.Text, "\n", "; ")))
+			if task.Set("%s", text); o.Verbose {
+				fmt.Fprintln(o.Err, text)
+			}
+		}
+		made, err := runTogether(o, next)
+		if done += made; err != nil {
+			if done > 0 {
+				o.Note("%d of %d steps were made, and the same command continues from there", done, len(steps))
 			}
 			return err
 		}
 	}
 	return nil
+}
+
+func runTogether(o *cli.Operator, steps []Step) (made int, _ error) {
+	if steps[0].Part == nil {
+		if err := steps[0].Run(); err != nil {
+			return 0, err
+		}
+		return 1, nil
+	}
+	run := func() (made int, _ error) {
+		results, err := bulk.Job{Items: len(steps)}.Run(o.Life, func(ctx context.Context, i int) error {
+			ctx, cancel := context.WithTimeout(ctx, cli.Timeout)
+			defer cancel()
+			return steps[i].Part.Run(ctx)
+		})
+		for i, failure := range results {
+			if failure != nil {
+				continue
+			}
+			if made++; steps[i].Part.Done != nil {
+				steps[i].Part.Done()
+			}
+		}
+		return made, err
+	}
+	if around := steps[0].Part.Batch.Around; around != nil {
+		return around(run)
+	}
+	return run()
 }
 
 // ChangesAccess returns the commands of changes of the access config.

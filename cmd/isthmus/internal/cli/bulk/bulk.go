@@ -1,7 +1,7 @@
 // Package bulk works through many items without waiting for the control plane once for each. The leader commits the changes that arrive
 // together in one write, so dozens of them take little longer than one.
 //
-// Only the waiting overlaps. Items take turns, and an item keeps its turn until it calls the control plane, or Pause, with the context
+// Only the waiting overlaps. Items take turns, and an item keeps its turn until it calls the control plane, Pause or Aside, with the context
 // that it was given. So items need no locks for what they share, but what they share may change during such a call.
 package bulk
 
@@ -25,10 +25,11 @@ const AtOnce = 64
 
 // Job describes the work on some items. They begin in order, and none begins after one has failed.
 type Job struct {
-	Items int
-	Doing string           // for the line of progress, such as "deleting topics"; empty: the caller reports progress
-	Waits func(i int) bool // item i begins only when all earlier ones have ended; may be nil
-	Ended func(i int)      // called in order, when item i and all earlier ones have ended; may be nil
+	Items  int
+	AtOnce int              // 0: the constant
+	Doing  string           // for the line of progress, such as "deleting topics"; empty: the caller reports progress
+	Waits  func(i int) bool // item i begins only when all earlier ones have ended; may be nil
+	Ended  func(i int)      // called in order, when item i and all earlier ones have ended; may be nil
 }
 
 // Run returns the result of each item that has begun. Those are the first ones. err is nil only if all items have succeeded.
@@ -66,7 +67,7 @@ func (j Job) Run(ctx context.Context, work func(ctx context.Context, i int) erro
 		}
 	}
 	for i := range j.Items {
-		if await(i + 1 - AtOnce); j.Waits != nil && j.Waits(i) {
+		if await(i + 1 - cmp.Or(j.AtOnce, AtOnce)); j.Waits != nil && j.Waits(i) {
 			await(i)
 		}
 		if failed || ctx.Err() != nil {
@@ -104,11 +105,17 @@ func Each[T any](ctx context.Context, doing string, items []T, work func(context
 }
 
 // Pause is sched.Pause, and lets other items work meanwhile.
-func Pause(ctx context.Context, d time.Duration) bool {
+func Pause(ctx context.Context, d time.Duration) (whole bool) {
+	Aside(ctx, func() { whole = sched.Pause(ctx, d) })
+	return whole
+}
+
+// Aside lets other items work during a wait, which must touch nothing that they share.
+func Aside(ctx context.Context, wait func()) {
 	if x, is := ctx.Value(itemKey{}).(*item); is {
 		defer x.wait()()
 	}
-	return sched.Pause(ctx, d)
+	wait()
 }
 
 // turns is shared by a job and the jobs within its items.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -36,19 +37,29 @@ func ShareOf(ctx context.Context, o *cli.Operator, name string) (string, error) 
 // TakeShares gives each grant without a share that of its topic, if it is known. It refuses a grant for another share than its topic's,
 // with a remedy.
 func TakeShares(ctx context.Context, o *cli.Operator, all []client.AccessGrant, remedy string) error {
-	for i, g := range all {
+	_, err := bulk.Job{Items: len(all)}.Run(ctx, func(ctx context.Context, i int) error {
+		g := all[i]
 		if g.Topic == "" || g.Prefix {
-			continue
+			return nil
 		}
 		share, err := ShareOf(ctx, o, g.Topic)
-		if err != nil {
-			return err
-		}
 		if all[i].Share = cmp.Or(g.Share, share); share != "" && share != all[i].Share {
 			return fmt.Errorf("topic %s is in share %s, not in %s: %s", g.Topic, share, g.Share, remedy)
 		}
+		return err
+	})
+	return err
+}
+
+// NoteUnknownTopics notes the topics that grants name and that don't exist.
+func NoteUnknownTopics(ctx context.Context, o *cli.Operator, all []client.AccessGrant) {
+	var names []string
+	for _, g := range all {
+		if !g.Prefix {
+			names = append(names, g.Topic)
+		}
 	}
-	return nil
+	o.NoteUnknown(ctx, "topic", names...)
 }
 
 // LeaveOutShare is the remedy for a wrong --share.

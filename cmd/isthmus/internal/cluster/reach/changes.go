@@ -91,7 +91,7 @@ func (c comparison) grantsBeyond(m, others *Map, change string) (all []Change) {
 		switch other, found := others.Longest(g); {
 		case !found:
 			var part string
-			if x := m.mirrors[g.Topic]; c.brief && x.Filter != nil && g.Access == controlpb.RoleFetch && !g.Prefix {
+			if x, _ := m.Mirror(g.Topic); c.brief && x.Filter != nil && g.Access == controlpb.RoleFetch && !g.Prefix {
 				part = " (" + x.Filter.Short() + ")"
 			}
 			all = append(all, changeOf(g.Group, change, "%s%s%s", Allows(g), c.until(g.Until), part))
@@ -114,7 +114,7 @@ func (m *Map) lacksOriginal(g client.AccessGrant) bool {
 func (m *Map) servesNewMirror(before *Map, g client.AccessGrant) bool {
 	if g.Access != controlpb.RoleJobs {
 		_, existed := before.mirrors[g.Topic]
-		return !existed && !g.Prefix && m.mirrors[g.Topic].Group == g.Group
+		return !existed && !g.Prefix && m.copier(g.Topic) == g.Group
 	}
 	if slices.ContainsFunc(before.Shares, func(s client.Share) bool { return s.Name == g.Share }) { // it may have other topics
 		return false

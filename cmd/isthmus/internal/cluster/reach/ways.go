@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
@@ -57,32 +58,39 @@ type Map struct {
 	hasRoles map[string]bool            // by share
 	users    map[string]map[string]bool // by share: the groups with a valid grant or a role
 	guests   map[string]bool
-	mirrors  map[string]mirrortext.Mirror
-	copies   map[string][]mirrortext.Mirror // by source
+	mirrors  map[string]*mirrortext.Mirror
+	copies   map[string][]*mirrortext.Mirror // by source
+	offered  func() *Map
 }
 
-// Map indexes the facts.
+// Map indexes the facts. A plan does that for each of its steps, so the index points into them instead of copying.
 func (f Facts) Map() *Map {
 	m := &Map{
 		Facts: f, grants: map[use]map[scope][]client.AccessGrant{}, last: map[use]client.AccessGrant{}, roles: map[use]client.ShareRole{}, closed: map[use]bool{},
-		hasRoles: map[string]bool{}, users: map[string]map[string]bool{}, mirrors: map[string]mirrortext.Mirror{}, copies: map[string][]mirrortext.Mirror{},
+		hasRoles: map[string]bool{}, users: map[string]map[string]bool{},
+		mirrors: make(map[string]*mirrortext.Mirror, len(f.Mirrors)), copies: make(map[string][]*mirrortext.Mirror, len(f.Mirrors)),
 	}
+	m.offered = sync.OnceValue(func() *Map { return f.WithGrants(f.Offers...).Map() })
 	m.guests = map[string]bool{}
 	for _, g := range f.Guests {
 		m.guests[g.Group] = true
 	}
-	for _, g := range f.Grants {
+	for i, g := range f.Grants {
 		if Ended(g, f.Now) {
 			continue
 		}
 		u := useOf(g)
 		if last, ok := m.last[u]; !ok {
 			m.grants[u], m.last[u] = map[scope][]client.AccessGrant{}, g
+			m.addUser(u)
 		} else if EndsBefore(last.Until, g.Until) {
 			m.last[u] = g
 		}
-		m.grants[u][scopeOf(g)] = append(m.grants[u][scopeOf(g)], g)
-		m.addUser(u)
+		if byScope, s := m.grants[u], scopeOf(g); byScope[s] == nil {
+			byScope[s] = f.Grants[i : i+1 : i+1]
+		} else {
+			byScope[s] = append(byScope[s], g)
+		}
 	}
 	for _, s := range f.Shares {
 		for _, r := range s.Roles {
@@ -95,7 +103,8 @@ func (f Facts) Map() *Map {
 		u := use{group: c.Group, share: c.Share, access: c.Role}
 		m.closed[u] = m.roles[u].ARN == c.ARN
 	}
-	for _, x := range f.Mirrors {
+	for i := range f.Mirrors {
+		x := &f.Mirrors[i]
 		if m.mirrors[x.Topic] = x; x.Source != "" {
 			m.copies[x.Source] = append(m.copies[x.Source], x)
 		}
@@ -112,8 +121,28 @@ func (m *Map) addUser(u use) {
 
 // Mirror returns the mirror with a name.
 func (m *Map) Mirror(name string) (mirrortext.Mirror, bool) {
-	x, found := m.mirrors[name]
-	return x, found
+	if x := m.mirrors[name]; x != nil {
+		return *x, true
+	}
+	return mirrortext.Mirror{}, false
+}
+
+// FirstCopy returns the name of a mirror of a topic, or nothing.
+func (m *Map) FirstCopy(name string) string {
+	for _, x := range m.copies[name] {
+		if x.Topic != name { // a file may describe a circle
+			return x.Topic
+		}
+	}
+	return ""
+}
+
+// Offered returns the map as if all offers were accepted, which a group does without asking the owner again.
+func (m *Map) Offered() *Map {
+	if len(m.Offers) == 0 {
+		return m
+	}
+	return m.offered()
 }
 
 // Ways returns how groups reach the records of a topic, sorted by group. An empty group stands for all that have a grant or a role.
@@ -134,9 +163,8 @@ func (m *Map) ways(group, share, name string, filtered bool) (all []Way) {
 			w.Mirrored, w.Filters = mirrored, filters
 			all = append(all, w)
 		}
-		copies := m.copies[name]
-		for i := range copies {
-			switch x := &copies[i]; {
+		for _, x := range m.copies[name] {
+			switch {
 			case (x.Filter != nil && !filtered) || seen[x.Topic]:
 			case x.Filter == nil:
 				add(x.Share, x.Topic, filters)
@@ -159,7 +187,7 @@ func (m *Map) readers(group, share, name string) (all []Way) {
 	for _, g := range groups {
 		all = append(all, m.direct(g, share, name)...)
 	}
-	x := m.mirrors[name]
+	x, _ := m.Mirror(name)
 	for _, g := range x.Readers {
 		if group != "" && g != group {
 			continue
@@ -218,7 +246,7 @@ func (m *Map) direct(group, share, name string) (all []Way) {
 		all = append(all, m.way(Table, table, name, g))
 	}
 	// The role with which a group reads the keys of its own mirror gives it nothing that it hasn't written.
-	if w, ok := m.AtBucket(group, share); ok && (w.Maintains || m.mirrors[name].Group != group || !m.onlyForKeys(fetch)) {
+	if w, ok := m.AtBucket(group, share); ok && (w.Maintains || m.copier(name) != group || !m.onlyForKeys(fetch)) {
 		w.Topic = name
 		all = append(all, w)
 	}
@@ -389,4 +417,10 @@ func (w Way) Advice() string {
 // RolesCommand returns the command that creates and opens the roles that a group's grants need, and closes its others.
 func RolesCommand(group string) string {
 	return play.ForOwner("isthmus share role --group " + shell.Quote(group))
+}
+
+// copier returns the group that copies to a topic, or nothing.
+func (m *Map) copier(name string) string {
+	x, _ := m.Mirror(name)
+	return x.Group
 }

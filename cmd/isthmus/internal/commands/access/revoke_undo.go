@@ -113,16 +113,22 @@ func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.Wal
 	// This lets the group get grants again, even if some of Terraform's are refused.
 	faults := []error{revocation.UnlessNotFound(o.Client.RestoreGroupButRoles(ctx, taken.Group))}
 	var restored []client.AccessGrant
-	for _, g := range append(filtered, others...) {
-		err := o.Client.PutGrant(ctx, g)
+	back = append(filtered, others...)
+	changes := make([]*controlpb.WallChange, len(back))
+	for i, g := range back {
+		changes[i] = g.Put()
+	}
+	answers, err := o.Client.PutAll(ctx, changes)
+	faults = append(faults, err)
+	for i, err := range answers {
 		switch why, refused := errors.AsType[*client.Refused](err); {
 		case err == nil:
-			restored = append(restored, g)
+			restored = append(restored, back[i])
 		case refused && why.Code == access.BypassesFilter:
-			away = append(away, "grant "+g.Name)
-			o.Note("grant %s stays away: %v", g.Name, err)
+			away = append(away, "grant "+back[i].Name)
+			o.Note("grant %s stays away: %v", back[i].Name, err)
 		default:
-			faults = append(faults, err)
+			faults = append(faults, fmt.Errorf("put grant %s: %w", back[i].Name, err))
 		}
 	}
 	refusals, err := o.Client.PutAll(ctx, bindings)

@@ -251,17 +251,19 @@ func place(ctx context.Context, o *cli.Operator, all []client.AccessGrant) error
 	if at := slices.IndexFunc(all, func(g client.AccessGrant) bool { return g.Share != "" }); at >= 0 {
 		usual = all[at].Share
 	}
+	var needed []client.AccessGrant
 	for i, g := range all {
-		written := slices.ContainsFunc(all, func(x client.AccessGrant) bool { return x.Topic == g.Topic && x.Access == controlpb.RoleProduce })
-		if written {
+		if slices.ContainsFunc(all, func(x client.AccessGrant) bool { return x.Topic == g.Topic && x.Access == controlpb.RoleProduce }) {
 			all[i].Share = cmp.Or(g.Share, usual)
-		} else if !g.Prefix {
-			o.NoteUnknown(ctx, "topic", g.Topic)
+		} else {
+			needed = append(needed, g)
 		}
 		if all[i].Share == "" {
+			grants.NoteUnknownTopics(ctx, o, needed)
 			return usage.Error{Err: fmt.Errorf("the share of topic %s is not known: check its name, create it first, or name its share with --share", g.Topic)}
 		}
 	}
+	grants.NoteUnknownTopics(ctx, o, needed)
 	_, err := grants.LookWrong(ctx, o, all) // the command asks in any case
 	return err
 }
