@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -311,4 +312,42 @@ func TestAnOwnerChangesTerms(t *testing.T) {
 	w.owner.runs("access -o json", "open_roles")
 	w.owner.runs("revoke analytics --topic checkouts -o json --yes", "close the role analytics/produce")
 	w.owner.types("", "invite create analytics --topic carts --access write --print sh", 1, "is still closed", "isthmus share role --group analytics")
+}
+
+// TestManyTopicsChangeTogether has more topics than a plan changes at once.
+func TestManyTopicsChangeTogether(t *testing.T) {
+	t.Parallel()
+	shop, acme := startShop(t)
+	names := []string{"orders"}
+	for i := range 68 {
+		names = append(names, fmt.Sprint("t", i))
+	}
+	shop.runs("topic create --partitions 1 " + strings.Join(names[1:], " "))
+	all := " acme --yes --topic " + strings.Join(append(names, "refunds"), ",")
+	expect := func(want int) {
+		t.Helper()
+		for _, line := range []string{"grant list --group acme", "mirror list"} {
+			if got := len(regexp.MustCompile(`(?m)^.*\w-for-acme\b.*$`).FindAllString(shop.runs(line), -1)); got != want {
+				t.Errorf("isthmus %s shows %d mirrors, want %d", line, got, want)
+			}
+		}
+	}
+	acme.joins(shop.runs("invite create" + all + " --account acme --where tenant=acme --keep id,email --format json"))
+	expect(70)
+	acme.gets("consume refunds-for-acme", "ada@")
+
+	shop.runs("invite create"+all+" --where tenant=acme --keep id", "copied again")
+	shop.runs("invite create"+all+" --where tenant=acme --keep id", "nothing to change")
+	for _, name := range []string{"orders-for-acme", "refunds-for-acme"} {
+		acme.gets("consume "+name, `{"id":1}`)
+		if got := acme.runs("consume " + name); got != `{"id":1}`+"\n" {
+			t.Errorf("%s has %s", name, got)
+		}
+	}
+
+	shop.runs("revoke acme --yes --topic "+strings.Join(names, ","), "orders-for-acme with its 1 copied record")
+	expect(1)
+	shop.runs("revoke acme --yes")
+	shop.runs("revoke acme --undo --yes")
+	acme.gets("consume refunds-for-acme", `{"id":1}`)
 }
