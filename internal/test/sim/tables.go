@@ -176,8 +176,22 @@ func (t *tables) nextFault() {
 			clear(w.bucket.condition)
 		case 8:
 			t.skipHours()
+		case 9:
+			t.failUploads(k)
 		}
 	})
+}
+
+// failUploads makes one kind of file fail for a while. The other files of a commit are stored at the same time, and succeed.
+func (t *tables) failUploads(k *jobsAgent) {
+	w := t.w
+	kind, until := []string{"data file", "manifest list", "manifest"}[w.rng.IntN(3)], w.now+w.between(time.Second, 5*time.Second)
+	w.logf("fault: %s can't store a %s", k.name, kind)
+	k.failsPut = func(key string) bool {
+		list := strings.Contains(key, "/snap-")
+		is := map[string]bool{"data file": strings.HasSuffix(key, ".parquet"), "manifest list": list, "manifest": strings.HasSuffix(key, ".avro") && !list}
+		return is[kind] && w.now < until
+	}
 }
 
 // skipHours moves all clocks of the day ahead. The next leader takes over that time.

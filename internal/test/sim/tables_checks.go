@@ -127,7 +127,11 @@ func (k *tablesChecks) checkRetention(s *state.State) {
 		}
 		start := int64(startOf(s, p))
 		if t != nil && start > max(k.starts[p], next, k.deleted[p]) {
-			if until := max(k.placedAt[p][start-1]+ordersRetention.Milliseconds(), t.GetCreated()) + tableWait.Milliseconds(); s.Time() < until {
+			from := k.placedAt[p][start-1] + ordersRetention.Milliseconds()
+			if !t.GetCreatedLate() { // such a table doesn't renew the hold
+				from = max(from, t.GetCreated())
+			}
+			if until := from + tableWait.Milliseconds(); s.Time() < until {
 				k.w.violated("I13: retention has removed offset %d of partition %d, which the table lacks, %d ms early", start-1, i, until-s.Time())
 			}
 		}
