@@ -61,7 +61,7 @@ const maxSwept = 1000
 func toSweep(jobs []*tableJob) (chosen []*tableJob) {
 	left := maxSwept
 	for _, j := range jobs {
-		if j.Sweep && !j.Purge && j.err == nil && left > 0 {
+		if j.Sweep && j.table != nil && left > 0 {
 			chosen, left = append(chosen, j), left-j.table.Snapshots()
 		}
 	}
