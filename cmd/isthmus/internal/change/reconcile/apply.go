@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
@@ -33,17 +34,19 @@ func (p *Plan) Apply(ctx context.Context, o *cli.Operator) error {
 			bucketroles.Of(o).Name(x.group)
 		}
 	}
-	done := map[id]bool{}
-	err := p.apply(ctx, o, done)
+	task := progress.Begin(ctx, "applying")
+	defer task.End()
+	t := newTally(p.Changes, task)
+	err := p.apply(ctx, o, t)
 	if err == nil {
 		err = p.createWorkersRoles(o)
 	}
 	if err == nil {
-		err = p.applyPartners(ctx, o, done)
-		err = errors.Join(err, p.applyToGuests(ctx, o, done))
+		err = p.applyPartners(o, t)
+		err = errors.Join(err, p.applyToGuests(ctx, o, t))
 	}
-	if made := len(those(p.Changes, func(c *Change) bool { return done[c.object().id()] })); err != nil && (made < len(p.Changes) || len(p.Partners) == 0) {
-		return fmt.Errorf("%w\n%d of %d changes were made: apply the files again to make the rest", err, made, len(p.Changes))
+	if err != nil && (t.made < len(p.Changes) || len(p.Partners) == 0) {
+		return fmt.Errorf("%w\n%s: apply the files again to make the rest", err, t)
 	}
 	return err
 }
@@ -73,29 +76,29 @@ func (p *Plan) createWorkersRoles(o *cli.Operator) error {
 }
 
 // runLate makes the late changes. It closes the roles that have lost their grants before it removes any, because nothing finds them then.
-func runLate(ctx context.Context, o *cli.Operator, now world, late []*Change, done map[id]bool) error {
+func runLate(ctx context.Context, o *cli.Operator, now world, late []*Change, t *tally) error {
 	first, groups := len(late), []string(nil)
 	for i, c := range late {
 		if r, is := c.old.(*role); is && c.Action == Delete {
 			first, groups = min(first, i), append(groups, r.Group)
 		}
 	}
-	if err := newScript(now, now, late[:first]).run(ctx, o, done); err != nil || len(groups) == 0 {
+	if err := newScript(now, now, late[:first]).run(ctx, o, t); err != nil || len(groups) == 0 {
 		return err
 	}
 	if err := bucketroles.Of(o).Match(groups...); err != nil {
 		return err
 	}
 	bucketroles.Of(o).Again(groups...)
-	return newScript(now, now, late[first:]).run(ctx, o, done)
+	return newScript(now, now, late[first:]).run(ctx, o, t)
 }
 
-func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) error {
+func (p *Plan) apply(ctx context.Context, o *cli.Operator, t *tally) error {
 	early, late := p.split()
 	late = those(late, func(c *Change) bool { return c.stage() != forNewGuests })
-	failed := newScript(p.cluster.objects, p.after, early).run(ctx, o, done)
+	failed := newScript(p.cluster.objects, p.after, early).run(ctx, o, t)
 	// Even after an interrupt, because what has no label is never pruned.
-	now, err := p.label(context.WithoutCancel(ctx), o, done, failed == nil)
+	now, err := p.label(context.WithoutCancel(ctx), o, t, failed == nil)
 	if err != nil {
 		err = fmt.Errorf("%w (--prune won't remove what was just created, unless you apply the files once with --adopt)", err)
 	}
@@ -103,16 +106,16 @@ func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) err
 		return failed
 	}
 	if failed = p.recheckRemovals(now); failed == nil {
-		failed = runLate(ctx, o, now.cluster.objects, late, done)
+		failed = runLate(ctx, o, now.cluster.objects, late, t)
 	}
 	unused, deleted := labelChanges{}, map[id]bool{}
 	for _, c := range late {
-		deleted[c.object().id()] = c.Action == Delete && done[c.object().id()]
+		deleted[c.object().id()] = c.Action == Delete && t.done[c.object().id()]
 	}
 	for _, c := range late {
 		i, key := c.object().id(), now.keyOf(c.object())
-		notPut := i.kind == bindingKind && c.Action == Create && !done[i] // its label would withhold it
-		if notPut || (deleted[i] && !deleted[id{shareKind, key.share}]) { // a share takes its labels along
+		notPut := i.kind == bindingKind && c.Action == Create && !t.done[i] // its label would withhold it
+		if notPut || (deleted[i] && !deleted[id{shareKind, key.share}]) {   // a share takes its labels along
 			unused.drop(key)
 		}
 	}
@@ -124,7 +127,7 @@ func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) err
 
 // label reads the cluster again, because only the cluster knows the ids of new objects, and labels the objects of the files. Bindings are
 // labelled before they are put, because the caller may have no access afterwards.
-func (p *Plan) label(ctx context.Context, o *cli.Operator, done map[id]bool, goesOn bool) (_ *labels, err error) {
+func (p *Plan) label(ctx context.Context, o *cli.Operator, t *tally, goesOn bool) (_ *labels, err error) {
 	now := *p.labels
 	if len(p.Changes) > 0 {
 		if now.cluster, err = Read(ctx, o.Client); err != nil {
@@ -135,7 +138,7 @@ func (p *Plan) label(ctx context.Context, o *cli.Operator, done map[id]bool, goe
 	maps.Copy(changes, now.takenOver)
 	for _, c := range p.named {
 		i := c.wanted.id()
-		x, created := now.cluster.objects[i], c.Action == Create && done[i]
+		x, created := now.cluster.objects[i], c.Action == Create && t.done[i]
 		if i.kind == bindingKind && goesOn {
 			x, created = c.wanted, c.Action == Create
 		}

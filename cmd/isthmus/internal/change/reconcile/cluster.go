@@ -9,6 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
@@ -17,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -49,15 +52,17 @@ func Read(ctx context.Context, c *client.Client) (*Cluster, error) {
 }
 
 func read(ctx context.Context, c *client.Client, parts ...func(*Cluster, context.Context, *client.Client) error) (_ *Cluster, err error) {
+	defer progress.Begin(ctx, "reading the cluster").End()
 	x := &Cluster{rules: map[string]client.ClientRules{}, offers: map[string]*grant{}, objects: world{}, instances: map[id]string{}}
 	x.Cluster, err = reading.Of(ctx, c, reading.Files, reading.Rights, reading.Status, reading.AccessConfig, reading.Topics, reading.Mirrors, reading.Reach)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
-	for _, s := range x.Mirrors.GetMirrors() {
-		if err := mirrors.ReadLists(ctx, c, s.GetTopic(), s.GetMirror().GetSettings().GetFilter()); err != nil {
-			return nil, fmt.Errorf("read the cluster: %w", err)
-		}
+	err = bulk.Each(ctx, "", x.Mirrors.GetMirrors(), func(ctx context.Context, s *mirrorpb.Status) error {
+		return mirrors.ReadLists(ctx, c, s.GetTopic(), s.GetMirror().GetSettings().GetFilter())
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
 	x.terraforms = ownedBy(x.Files.GetAccessFile())
 	x.addShares()
@@ -144,15 +149,17 @@ func (x *Cluster) addTopics() {
 
 func (x *Cluster) readTables(ctx context.Context, c *client.Client) error {
 	tables, err := c.Tables(ctx)
-	for i := range tables {
-		if x.instances[id{topicKind, tables[i].Topic}] == "" {
-			continue
-		}
-		t, exists, err := c.Table(ctx, tables[i].Topic) // the list has no columns
-		if err != nil {
-			return err
-		}
-		if exists {
+	if err != nil {
+		return err
+	}
+	tables = those(tables, func(t client.Table) bool { return x.instances[id{topicKind, t.Topic}] != "" })
+	exists := make([]bool, len(tables))
+	_, err = bulk.Job{Items: len(tables)}.Run(ctx, func(ctx context.Context, i int) (err error) {
+		tables[i], exists[i], err = c.Table(ctx, tables[i].Topic) // the list has no columns
+		return err
+	})
+	for i, t := range tables {
+		if exists[i] {
 			x.file.Tables = append(x.file.Tables, clusterfile.TableOf(t.Topic, &t.Settings))
 			x.instances[id{tableKind, t.Topic}] = fmt.Sprintf("%x", t.UUID)
 		}

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -38,18 +40,17 @@ func (x *Cluster) readSchemas(ctx context.Context, c *client.Client) error {
 	for i, t := range x.file.Topics {
 		x.file.Topics[i].SchemaSettings = clusterfile.SchemaSettingsOf(r.topics[t.Name])
 	}
-	for group, used := range r.bytes {
-		if used == 0 {
-			continue
-		}
+	groups := those(slices.Sorted(maps.Keys(r.bytes)), func(group string) bool { return r.bytes[group] != 0 })
+	err = bulk.Each(ctx, "", groups, func(ctx context.Context, group string) error {
 		own, level, err := schemas.OfGroup(ctx, c, group)
-		if err != nil {
-			return err
-		}
 		if level != string(schema.DefaultLevel) {
 			own = append(own, &controlpb.Subject{Level: level})
 		}
 		x.addSubjects(group, own)
+		return err
+	})
+	if err != nil {
+		return err
 	}
 	got, err := c.ListSubjects(ctx, &controlpb.ListSubjectsRequest{})
 	x.addSubjects("", those(got.GetSubjects(), func(s *controlpb.Subject) bool { return x.instances[id{topicKind, s.GetSight().GetTopic()}] != "" }))

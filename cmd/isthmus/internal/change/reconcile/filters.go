@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
@@ -85,11 +86,16 @@ func setFields(f *clusterfile.Filter, listed *mirrorpb.Filter) {
 // checkFilters compares new filters with their sources, as isthmus mirror create does.
 func (p *Plan) checkFilters(ctx context.Context, o *cli.Operator) error {
 	view := sync.OnceValues(func() (*mirrors.Cluster, error) { return mirrors.From(ctx, p.cluster.Cluster) })
-	for _, c := range p.Changes {
-		x, _ := c.wanted.(*topicObject)
-		if !isMirror(c.wanted) {
-			continue
+	changes := those(p.Changes, func(c *Change) bool { return isMirror(c.wanted) })
+	found := make([][]string, len(changes))
+	job := bulk.Job{Items: len(changes), Doing: "checking filters", Ended: func(i int) {
+		for _, text := range found[i] {
+			p.warn(changes[i].wanted.(*topicObject).Mirror.Faultf("filter", "%s", text))
 		}
+	}}
+	_, err := job.Run(ctx, func(ctx context.Context, i int) (err error) {
+		c := changes[i]
+		x := c.wanted.(*topicObject)
 		var was *mirrorpb.Filter
 		if old, exists := c.old.(*topicObject); exists {
 			was = old.Mirror.Filter.Proto()
@@ -98,18 +104,16 @@ func (p *Plan) checkFilters(ctx context.Context, o *cli.Operator) error {
 		if source, ok := p.after[id{topicKind, x.Mirror.From}].(*topicObject); ok && x.Mirror.Inside() {
 			local = schemas.Mirrored{Topic: source.Name}
 		}
-		warnings, err := mirrors.Suits(ctx, o, local, was, x.Mirror.Filter.Proto())
+		found[i], err = mirrors.Suits(ctx, o, local, was, x.Mirror.Filter.Proto())
 		if err == nil {
 			err = x.checkReadable(ctx, o, view, was)
 		}
 		if err != nil {
 			return x.Mirror.Faultf("filter", "%v", err)
 		}
-		for _, text := range warnings {
-			p.warn(x.Mirror.Faultf("filter", "%s", text))
-		}
-	}
-	return nil
+		return nil
+	})
+	return err
 }
 
 // checkReadable refuses a filter that lacks the values of a list, or can't read its source's records.

@@ -73,7 +73,7 @@ func (p *Plan) orderForGuests() error {
 }
 
 // applyToGuests makes the postponed changes for the guests that exist now.
-func (p *Plan) applyToGuests(ctx context.Context, o *cli.Operator, done map[id]bool) (err error) {
+func (p *Plan) applyToGuests(ctx context.Context, o *cli.Operator, t *tally) (err error) {
 	waiting := those(p.Changes, func(c *Change) bool { return c.waitsFor != "" })
 	if len(waiting) == 0 {
 		return nil
@@ -88,7 +88,7 @@ func (p *Plan) applyToGuests(ctx context.Context, o *cli.Operator, done map[id]b
 			g.keepGuests(now.cluster.objects[g.id()])
 		}
 	}
-	if err := newScript(now.cluster.objects, now.cluster.objects, waiting).run(ctx, o, done); err != nil {
+	if err := newScript(now.cluster.objects, now.cluster.objects, waiting).run(ctx, o, t); err != nil {
 		return err
 	}
 	if now.cluster, err = Read(ctx, o.Client); err != nil {

@@ -98,15 +98,16 @@ func (x *schemaSettings) put(s *script) {
 
 // checkSettings asks the leader about the topics that exist: their records may have a registry's ids.
 func (p *Plan) checkSettings(ctx context.Context, o *cli.Operator) error {
-	var faults clusterfile.Faults
-	for _, c := range p.Changes {
-		if x, is := c.wanted.(*schemaSettings); is && p.cluster.objects.shareOf(x.topic) != "" {
-			r := proto.CloneOf(x.request)
-			r.CheckOnly = true
-			faults.Add(x.Fault("", o.Client.AlterTopicSchemas(ctx, r)))
-		}
-	}
-	return faults.Err()
+	asked := those(p.Changes, func(c *Change) bool {
+		x, is := c.wanted.(*schemaSettings)
+		return is && p.cluster.objects.shareOf(x.topic) != ""
+	})
+	return checkAll(ctx, asked, func(ctx context.Context, c *Change) error {
+		x := c.wanted.(*schemaSettings)
+		r := proto.CloneOf(x.request)
+		r.CheckOnly = true
+		return x.Fault("", o.Client.AlterTopicSchemas(ctx, r))
+	})
 }
 
 // subject is the schemas of a topic's keys or values, a subject of a group, or a group's defaults.

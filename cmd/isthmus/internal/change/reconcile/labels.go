@@ -16,6 +16,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -205,12 +206,9 @@ func (c labelChanges) send(ctx context.Context, to *client.Client) error {
 	for key, label := range c {
 		byShare[key.share] = append(byShare[key.share], label)
 	}
-	for _, share := range slices.Sorted(maps.Keys(byShare)) {
+	return bulk.Each(ctx, "", slices.Sorted(maps.Keys(byShare)), func(ctx context.Context, share string) error {
 		// Removals first, because they make room.
 		slices.SortFunc(byShare[share], func(a, b *controlpb.Label) int { return cmp.Compare(a.GetFile(), b.GetFile()) })
-		if err := to.SetLabels(ctx, share, byShare[share]); err != nil {
-			return err
-		}
-	}
-	return nil
+		return to.SetLabels(ctx, share, byShare[share])
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -238,10 +239,13 @@ func (p *Plan) sketchPartners(ctx context.Context, state Copy, after world) (*re
 		wishes = append(wishes, partner.wish)
 	}
 	batch := planner.NewBatch(p.viewOf(after), wishes)
-	for _, partner := range all {
+	task := progress.Begin(ctx, "planning partners")
+	defer task.End()
+	for i, partner := range all {
+		task.Set("planning partners: %d of %d", i, len(all))
 		w := partner.wish
 		w.Sketch = true
-		plan, err := p.planPartner(ctx, batch.View(w.Group), w)
+		plan, err := p.planPartner(ctx, p.partners.planner, batch.View(w.Group), w)
 		if err == nil && !w.Invite { // an invitation for plain entries puts one of their grants as it is
 			err = cmp.Or(p.checkParts(plan), tryNew(state, plan.Steps()))
 		}
@@ -284,8 +288,8 @@ var inFiles = strings.NewReplacer(
 )
 
 // planPartner refuses a plan that needs a flag which the caller hasn't given.
-func (p *Plan) planPartner(ctx context.Context, v *mirrors.Cluster, w planner.Wish) (*planner.Plan, error) {
-	plan, err := p.partners.planner.Plan(ctx, v, w)
+func (p *Plan) planPartner(ctx context.Context, by planner.Planner, v *mirrors.Cluster, w planner.Wish) (*planner.Plan, error) {
+	plan, err := by.Plan(ctx, v, w)
 	if err != nil {
 		return nil, errors.New(inFiles.Replace(err.Error()))
 	}

@@ -14,29 +14,21 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/partners"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// applyPartners changes the partners' terms. One that fails doesn't stop the others, whose access may have to end.
-func (p *Plan) applyPartners(ctx context.Context, o *cli.Operator, done map[id]bool) error {
-	var faults []error
-	now := reading.New(o.Client)
-	for _, x := range p.Partners {
-		if err := p.applyPartner(ctx, o, &now, x, done); err != nil {
-			if faults = append(faults, fmt.Errorf("partner %s: %w", x.wish.Group, err)); ctx.Err() != nil {
-				break
-			}
-		}
+// step stands for all of the partner's changes in a tally.
+func (x *Partner) step() *step {
+	all := &step{}
+	for _, c := range x.changes {
+		all.of = append(all.of, c.object())
 	}
-	return errors.Join(faults...)
+	return all
 }
 
-func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, now *reading.Cluster, x *Partner, done map[id]bool) error {
-	plan, err := p.planAgain(ctx, o, now, x.wish)
-	if err != nil {
-		return err
-	}
+func (p *Plan) applyPartner(o *cli.Operator, plan *planner.Plan, x *Partner, results *tally) error {
+	ctx, whole := o.Life, x.step()
+	results.expect([]*step{whole})
 	begun := labelChanges{}
 	for _, c := range x.changes {
 		if t := c.object().(*partnerTopic); t.copy == nil || c.old != nil { // a new mirror's share may not exist yet
@@ -44,18 +36,21 @@ func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, now *reading.C
 		}
 	}
 	if err := begun.send(ctx, o.Client); err != nil {
+		results.note(whole, err)
 		return err
 	}
 	failed := plan.Apply()
 	x.describe(plan)
 	shown := x.show(o, plan) // also after a failure, because a line can't be shown again
 	if !plan.Finished() {
+		results.note(whole, failed)
 		return errors.Join(failed, shown)
 	}
+	results.note(whole, nil)
 	ended, has := labelChanges{}, idsOf(plan.After)
 	for _, c := range x.changes {
 		t := c.object().(*partnerTopic)
-		switch done[t.id()] = true; {
+		switch {
 		case c.Action == Delete && failed != nil: // the label has the next apply look at the role that is still open
 		case c.Action == Delete || !has[t.id()]: // a wider grant may give the topic
 			ended.drop(p.labels.keyOf(t))
@@ -66,19 +61,9 @@ func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, now *reading.C
 	return errors.Join(failed, shown, ended.send(context.WithoutCancel(ctx), o.Client))
 }
 
-// changedByPartners are the parts that one partner's plan can change for the next, which could otherwise take the same name for a grant,
-// or delete a mirror that has got another reader.
-const changedByPartners = reading.AccessConfig | reading.Mirrors | reading.Reach | reading.Topics | reading.Invitations | reading.Accounts
-
 // planAgain plans for the cluster as it is now, which the sketch has only assumed.
-func (p *Plan) planAgain(ctx context.Context, o *cli.Operator, now *reading.Cluster, w planner.Wish) (*planner.Plan, error) {
-	now.Forget(changedByPartners)
-	v, err := mirrors.From(ctx, *now, planner.Parts...)
-	if err != nil {
-		return nil, err
-	}
-	*now = v.Cluster
-	plan, err := p.planPartner(ctx, v, w)
+func (p *Plan) planAgain(o *cli.Operator, v *mirrors.Cluster, w planner.Wish) (*planner.Plan, error) {
+	plan, err := p.planPartner(o.Life, planner.Planner{O: o, Cloud: p.partners.planner.Cloud}, v, w)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +73,7 @@ func (p *Plan) planAgain(ctx context.Context, o *cli.Operator, now *reading.Clus
 			return nil, fmt.Errorf("somebody has just removed its topic %s", nameOfTopics(t.Grant))
 		}
 	}
-	return plan, askAbout(ctx, o, plan.Steps()) // the sketch has tried the steps on a copy of the state
+	return plan, askAbout(o.Life, o, plan.Steps()) // the sketch has tried the steps on a copy of the state
 }
 
 func idsOf(t partners.Terms) map[id]bool {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -95,6 +96,7 @@ func (c *Change) object() object { return cmp.Or(c.wanted, c.old) }
 // NewPlan compares files with the cluster, and checks all changes.
 func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sources []*clusterfile.Source, options Options) (_ *Plan, err error) {
 	p := &Plan{options: options, Changes: []*Change{}, Access: []reach.Change{}, Partners: []*Partner{}, Kept: []Kept{}, Withheld: []Kept{}, Warnings: []string{}}
+	defer progress.Begin(ctx, "checking the changes").End()
 	if p.cluster, err = Read(ctx, o.Client); err != nil {
 		return nil, err
 	}

@@ -1,15 +1,18 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
@@ -74,6 +77,7 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 	steps := slices.Concat(newScript(p.cluster.objects, p.after, early).steps, newScript(p.after, p.after, late).steps)
 	steps = those(steps, func(s *step) bool { return s.command != nil })
 	var faults clusterfile.Faults
+	turnedOn := map[string]acl.Policy{}
 	for _, s := range steps {
 		p.sign(s)
 		r := state.Apply(s.command)
@@ -81,10 +85,13 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 			faults.Add(s.fault(&client.Refused{Code: r.Code, Reason: r.Reason}))
 		}
 		if c := s.command.GetAcls().GetChange(); r.Code == 0 && c.GetMode() == int32(acl.On) {
-			faults.Add(p.after[authorizerID(c.GetGroup())].At().Fault("mode", checkTurningOn(ctx, o, c.GetGroup(), &state.ClientRules(c.GetGroup()).Policy)))
+			turnedOn[c.GetGroup()] = state.ClientRules(c.GetGroup()).Policy
 		}
 	}
-	if err := faults.Err(); err != nil {
+	denied := checkAll(ctx, slices.Sorted(maps.Keys(turnedOn)), func(ctx context.Context, group string) error {
+		return p.after[authorizerID(group)].At().Fault("mode", checkTurningOn(ctx, o, group, new(turnedOn[group])))
+	})
+	if err := errors.Join(faults.Err(), denied); err != nil {
 		return err
 	}
 	if err := p.checkACLsStay(state, lacks); err != nil {
@@ -94,6 +101,20 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 		return err
 	}
 	return errors.Join(p.askLeader(ctx, o, steps), p.checkTopics(ctx, o, steps), p.checkSettings(ctx, o))
+}
+
+// checkAll makes checks that ask the leader, and returns the faults of all.
+func checkAll[T any](ctx context.Context, items []T, check func(context.Context, T) error) error {
+	found := make([]error, len(items))
+	_, err := bulk.Job{Items: len(items)}.Run(ctx, func(ctx context.Context, i int) error {
+		found[i] = check(ctx, items[i])
+		return nil
+	})
+	var faults clusterfile.Faults
+	for _, why := range found {
+		faults.Add(why)
+	}
+	return cmp.Or(faults.Err(), err)
 }
 
 // sign adds to a command what the leader would add about the caller.
@@ -161,9 +182,5 @@ func (p *Plan) checkTopics(ctx context.Context, o *cli.Operator, steps []*step) 
 		return p.cluster.objects[id{shareKind, s.command.GetCreateTopic().GetShare()}] != nil
 	})
 	answers, err := createTopics(ctx, o, steps, true)
-	var faults clusterfile.Faults
-	for i, why := range answers {
-		faults.Add(steps[i].fault(why))
-	}
-	return errors.Join(faults.Err(), err)
+	return errors.Join(faultsOf(steps, answers), err)
 }

@@ -2,22 +2,11 @@ package reconcile
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"maps"
-	"reflect"
-	"slices"
-	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/sched"
-	"github.com/isthmusdata/isthmus/internal/schema"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // script lists the steps that make some changes. The same steps run on the copy of the state and at the cluster.
@@ -25,7 +14,7 @@ type script struct {
 	base, target world // before the steps, and with all that they put
 	steps        []*step
 
-	current object                            // whose steps are being added
+	current *Change                           // whose steps are being added
 	joint   map[id]*step                      // the step of a share with its roles, or of all rules of a group
 	roles   map[string][]*controlpb.ShareRole // of base, by share
 	granted map[[2]string]bool                // of target, by group and share; nil: not needed yet
@@ -35,6 +24,7 @@ type step struct {
 	of      []object
 	command *controlpb.Command // as the leader would write it; nil for a lasting object
 	send    call               // nil: the command goes in one request with its neighbours
+	at      position
 }
 
 type call func(context.Context, *cli.Operator) error
@@ -45,12 +35,13 @@ func newScript(base, target world, changes []*Change) *script {
 		s.roles[r.share] = append(s.roles[r.share], r.proto())
 	}
 	for _, c := range changes {
-		if s.current = c.object(); c.wanted != nil {
+		if s.current = c; c.wanted != nil {
 			c.wanted.put(s)
 		} else {
 			c.old.remove(s)
 		}
 	}
+	s.order()
 	return s
 }
 
@@ -65,7 +56,8 @@ func (s *script) hasGrantIn(group, share string) bool {
 }
 
 func (s *script) add(command *controlpb.Command, send call) *step {
-	x := &step{[]object{s.current}, command, send}
+	x := &step{of: []object{s.current.object()}, command: command, send: send}
+	x.at = s.positionOf(s.current, x)
 	s.steps = append(s.steps, x)
 	return x
 }
@@ -86,7 +78,7 @@ func (s *script) changeInvitations(c *controlpb.InvitationsChange, send call) {
 // join returns the command that several objects share. The first of them adds it.
 func (s *script) join(key id, add func() *step) *controlpb.Command {
 	if x := s.joint[key]; x != nil {
-		x.of = append(x.of, s.current)
+		x.of = append(x.of, s.current.object())
 	} else {
 		s.joint[key] = add()
 	}
@@ -126,77 +118,4 @@ func (x *step) fault(err error) error {
 		return fmt.Errorf("delete %s: %w", o.id(), err)
 	}
 	return o.At().Fault("", err)
-}
-
-// run sends the steps, and adds the objects of those that succeed to done. It stops after the first request with a failure.
-func (s *script) run(ctx context.Context, o *cli.Operator, done map[id]bool) error {
-	for left := s.steps; len(left) > 0; {
-		n := 1
-		for left[0].send == nil && n < len(left) && reflect.TypeOf(left[n].command.GetOp()) == reflect.TypeOf(left[0].command.GetOp()) {
-			n++
-		}
-		answers, err := send(ctx, o, left[:n])
-		var faults clusterfile.Faults
-		for i, why := range answers {
-			faults.Add(left[i].fault(why))
-			for _, x := range left[i].of {
-				done[x.id()] = done[x.id()] || why == nil
-			}
-		}
-		if err := errors.Join(faults.Err(), err); err != nil {
-			return err
-		}
-		left = left[n:]
-	}
-	return nil
-}
-
-// send makes steps of one kind. It returns for each answered step why it was refused, or nil.
-func send(ctx context.Context, o *cli.Operator, steps []*step) (answers []error, _ error) {
-	switch first := steps[0]; {
-	case first.send != nil:
-		return []error{patiently(ctx, o, first.send)}, nil
-	case first.command.GetCreateTopic() != nil:
-		return createTopics(ctx, o, steps, false)
-	}
-	changes := make([]*controlpb.WallChange, len(steps))
-	for i, x := range steps {
-		changes[i] = x.command.GetChangeWalls().GetChange()
-	}
-	return o.Client.PutAll(ctx, changes)
-}
-
-// patiently repeats a call while an owner has made too many changes in a short time.
-func patiently(ctx context.Context, o *cli.Operator, send call) error {
-	for {
-		err := send(ctx, o)
-		if refused, ok := errors.AsType[*client.Refused](err); (!ok || refused.Code != kafka.ThrottlingQuotaExceeded) && schema.CodeOf(err) != schema.TooOften {
-			return err
-		}
-		if !sched.Pause(ctx, time.Second) {
-			return err
-		}
-	}
-}
-
-// topicsAtOnce keeps a request well below its time limit.
-const topicsAtOnce = 1000
-
-func createTopics(ctx context.Context, o *cli.Operator, steps []*step, onlyCheck bool) (answers []error, _ error) {
-	for part := range slices.Chunk(steps, topicsAtOnce) {
-		wanted := make([]topics.New, len(part))
-		for i, x := range part {
-			c := x.command.GetCreateTopic()
-			wanted[i] = topics.New{Name: c.GetName(), Partitions: c.GetPartitions(), Configs: map[string]string{topic.ShareConfig: c.GetShare()}}
-			maps.Copy(wanted[i].Configs, c.GetConfig())
-		}
-		got, err := topics.CreateAll(ctx, o, wanted, onlyCheck)
-		if err != nil {
-			return answers, err
-		}
-		for _, t := range got {
-			answers = append(answers, cli.Refused("create topic "+t.Topic, t.ErrorCode, t.ErrorMessage))
-		}
-	}
-	return answers, nil
 }

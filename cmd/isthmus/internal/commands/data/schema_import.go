@@ -10,8 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -106,15 +108,19 @@ func (i *schemaImport) findTopics(ctx context.Context) error {
 }
 
 func (i *schemaImport) alterAll(r *controlpb.AlterTopicSchemasRequest) error {
+	var names []string
 	for _, t := range i.topics {
-		r.Topic = t.GetTopic()
-		ctx, cancel := context.WithTimeout(i.Life, cli.Timeout)
-		err := i.Client.AlterTopicSchemas(ctx, r)
-		if cancel(); err != nil {
-			return fmt.Errorf("topic %s: %w", t.GetTopic(), err)
-		}
+		names = append(names, t.GetTopic())
 	}
-	return nil
+	results, err := i.RunJob(bulk.Job{Items: len(names), Doing: "changing topics"}, func(o *cli.Operator, at int) error {
+		own := proto.CloneOf(r)
+		own.Topic = names[at]
+		if err := o.Within(func(ctx context.Context) error { return o.Client.AlterTopicSchemas(ctx, own) }); err != nil {
+			return fmt.Errorf("topic %s: %w", names[at], err)
+		}
+		return nil
+	})
+	return cli.Outcome(names, results, err)
 }
 
 // wait says what keeps the import, whenever that changes.

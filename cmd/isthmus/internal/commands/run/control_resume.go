@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -75,15 +76,14 @@ func (r *resuming) run(ctx context.Context, o *cli.Operator, groups []string) er
 	if err := r.ask(o, accessRows(report.Access, waits), suspendedText(groups, people)); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // the answer may have taken long
-	defer cancel()
-	for _, group := range groups {
-		if err := o.Client.ResumeGroup(ctx, group); err != nil {
-			return err
-		}
+	results, err := o.RunJob(bulk.Job{Items: len(groups), Doing: "resuming groups"}, func(o *cli.Operator, i int) error {
+		return o.Within(func(ctx context.Context) error { return o.Client.ResumeGroup(ctx, groups[i]) })
+	})
+	if err != nil {
+		return cli.Outcome(groups, results, err)
 	}
 	if people {
-		if err := o.Client.ResumePeople(ctx); err != nil {
+		if err := o.Within(o.Client.ResumePeople); err != nil {
 			return err
 		}
 	}
