@@ -15,7 +15,7 @@ import (
 // ratioCases each compare two pieces of work that should cost about the same. Both are measured in one run, so the ratio depends little
 // on the machine.
 func ratioCases() []Case {
-	return slices.Concat(partnersRatios(), parquetCases(), tablesRatios(), recordsRatios())
+	return slices.Concat(partnersRatios(), parquetCases(), tablesRatios(), recordsRatios(), bulkRatios())
 }
 
 // spent is what a command took.

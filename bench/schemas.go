@@ -77,15 +77,20 @@ func withSchema(kind, file string, small bool) func(context.Context, *Env, Syste
 	}
 }
 
-// createTyped creates the topics free and bound with one schema, and gives bound a contract.
-func (c *Cluster) createTyped(ctx context.Context, b *schemapb.Bundle) (id int32, _ error) {
+// dial connects to the control plane as an operator.
+func (c *Cluster) dial() (*client.Client, error) {
 	here := login.Default()
 	here.Addresses = []string{c.address}
 	config, err := here.Client("", "", nil)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	control, err := client.Dial(config, c.env.log, prometheus.NewRegistry())
+	return client.Dial(config, c.env.log, prometheus.NewRegistry())
+}
+
+// createTyped creates the topics free and bound with one schema, and gives bound a contract.
+func (c *Cluster) createTyped(ctx context.Context, b *schemapb.Bundle) (id int32, _ error) {
+	control, err := c.dial()
 	if err != nil {
 		return 0, err
 	}

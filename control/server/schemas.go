@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/shape"
@@ -141,22 +142,25 @@ func (s *schemasService) SubmitSchema(ctx context.Context, r *controlpb.SubmitSc
 		if err := schemacheck.CheckSize(r.GetBundle()); err != nil {
 			return err
 		}
-		return c.parsing(ctx, func(step schemacheck.Step) (err error) {
-			for range submitTries {
-				if err = c.submit(ctx, r, step, answer); schema.CodeOf(err) != schema.NotYet {
-					break
-				}
-			}
+		leave, err := c.parsers.subjects.Enter(fair.With(ctx, queueOf(c.who)+"/"+c.group+"/"+r.GetSubject()), 1)
+		if err != nil {
 			return err
-		})
+		}
+		defer leave()
+		for range submitTries {
+			if err = c.submit(ctx, r, answer); schema.CodeOf(err) != schema.NotYet {
+				break
+			}
+		}
+		return err
 	})
 	return answer, err
 }
 
-func (c schemaCall) submit(ctx context.Context, r *controlpb.SubmitSchemaRequest, step schemacheck.Step, answer *controlpb.SubmitSchemaResponse) error {
+func (c schemaCall) judge(ctx context.Context, r *controlpb.SubmitSchemaRequest, step schemacheck.Step) (schemacheck.Verdict, error) {
 	var facts *registry.Submission
 	if err := c.view(ctx, func(v registry.View) (err error) { facts, err = v.Submission(r); return err }); err != nil {
-		return err
+		return schemacheck.Verdict{}, err
 	}
 	if r.GetShared() && r.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP {
 		facts.Shared = func(normal []byte) (found []registry.Version, _ error) {
@@ -164,7 +168,14 @@ func (c schemaCall) submit(ctx context.Context, r *controlpb.SubmitSchemaRequest
 			return found, err
 		}
 	}
-	verdict, err := schemacheck.Judge(r, facts, c.who.Group == "", step)
+	return schemacheck.Judge(r, facts, c.who.Group == "", step, c.parsers.cache.For(c.pool()))
+}
+
+// submit ends the caller's turn before it waits for the log, so that one write can take the versions of many subjects. The rate of changes
+// limits the bytes that wait.
+func (c schemaCall) submit(ctx context.Context, r *controlpb.SubmitSchemaRequest, answer *controlpb.SubmitSchemaResponse) error {
+	var verdict schemacheck.Verdict
+	err := c.parsing(ctx, func(step schemacheck.Step) (err error) { verdict, err = c.judge(ctx, r, step); return err })
 	if answer.Conflicts, answer.Breaks = verdict.Conflicts, verdict.Breaks; err != nil {
 		return err
 	}

@@ -24,11 +24,16 @@ import (
 type parsers struct {
 	groups, pools *fair.Gate
 	running       *semaphore.Weighted
+	subjects      *fair.Gate // a caller's registrations for one subject would overtake each other while they wait for the log
+	cache         *schemacheck.Cache
 }
 
 // newParsers leaves three quarters of the processors to commits.
 func newParsers() parsers {
-	return parsers{fair.NewGate(1), fair.NewGate(1), semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)/4)))}
+	return parsers{
+		groups: fair.NewGate(1), pools: fair.NewGate(1), running: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)/4))),
+		subjects: fair.NewGate(1), cache: schemacheck.NewCache(schemacheck.MaxCachedBytes),
+	}
 }
 
 func (p parsers) run(ctx context.Context, work func() error) error {
@@ -39,19 +44,25 @@ func (p parsers) run(ctx context.Context, work func() error) error {
 	return work()
 }
 
-// parsing runs a request that parses, when it is the caller's turn.
-func (c schemaCall) parsing(ctx context.Context, request func(schemacheck.Step) error) error {
+// pool names the account that pays for the caller's parsing.
+func (c schemaCall) pool() string {
 	pool := queueOf(c.who)
-	leave, err := c.parsers.groups.Enter(fair.With(ctx, pool), 1)
-	if err != nil {
-		return err
-	}
-	defer leave()
 	c.node.Peek(func(st *control.State) {
 		if share := st.Sponsor(c.who.Group); share != "" {
 			pool = "share " + share
 		}
 	})
+	return pool
+}
+
+// parsing runs a request that parses, when it is the caller's turn.
+func (c schemaCall) parsing(ctx context.Context, request func(schemacheck.Step) error) error {
+	leave, err := c.parsers.groups.Enter(fair.With(ctx, queueOf(c.who)), 1)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	pool := c.pool()
 	return request(func(work func() error) error {
 		leave, err := c.parsers.pools.Enter(fair.With(ctx, pool), 1)
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -166,7 +167,7 @@ func sameShare(tp topic.Topic, share string) *fault {
 }
 
 // alterTopic replaces the overrides of a topic by the result of change. Only one change
-// runs at a time, because change reads the old overrides.
+// of a topic runs at a time, because change reads the old overrides.
 func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateOnly bool, change func(topic.Topic) (map[string]string, *fault)) (*fault, error) {
 	if name == "" {
 		return &fault{kafka.InvalidRequest, "Default topic resources are not allowed."}, nil
@@ -194,8 +195,11 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 	if tp.Internal {
 		return &fault{kafka.InvalidTopicException, fmt.Sprintf("%s is internal and cannot be configured", name)}, nil
 	}
-	t.altering.Lock() // all groups share it, so only those wait for it that may change the topic
-	defer t.altering.Unlock()
+	leave, err := t.altering.Enter(fair.With(ctx, name), 1) // all groups share it, so only those wait for it that may change the topic
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	// The change before this one is applied now, and the caller may have lost its access while it waited.
 	if t.backend.Peek(func(s *control.State) { tp, denied = t.findTopic(s, c, name) }); denied != nil {
 		return denied, nil

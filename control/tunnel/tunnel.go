@@ -69,8 +69,8 @@ type Tunnel struct {
 
 	users userChanges
 
-	// altering is held while a config change reads and replaces a topic's overrides.
-	altering sync.Mutex
+	// altering has a place for each topic's name. A config change holds it while it reads and replaces the overrides.
+	altering *fair.Gate
 	// alteringOther is the same for other resources, which more callers may change. Each resource has one of the locks.
 	alteringOther [64]sync.Mutex
 	configChanges changeRates
@@ -91,7 +91,7 @@ func New(b Backend, cfg Config, log *slog.Logger) *Tunnel {
 	return &Tunnel{
 		backend: b, cfg: cfg, log: log, apis: allAPIs(), awake: awake.Machine(), metrics: newMetrics(), rate: wire.NewRateLog(log, refusalLogInterval),
 		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes), matching: fair.NewGate(1), large: fair.NewGate(cfg.MaxRequestBytes),
-		quorum: alone,
+		quorum: alone, altering: fair.NewGate(1),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -31,7 +32,7 @@ type Verdict struct {
 type Step func(work func() error) error
 
 // Judge decides a request. A person's Protobuf schema with other comments is a new version. A serializer's isn't: descriptors have none.
-func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool, step Step) (v Verdict, err error) {
+func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool, step Step, cached Outlines) (v Verdict, err error) {
 	looksUp := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP
 	versions := base.Those(s.Versions, func(v registry.Version) bool { return !v.Deleted || (looksUp && q.GetDeleted()) })
 	normalize := q.GetNormalize() || (s.Normalize && !person) // isthmus apply must find the text of its file again
@@ -73,7 +74,7 @@ func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool
 	case (person || !checks) && s.Denied != nil: // a person's check is a dry run
 		return v, s.Denied
 	}
-	if v.Conflicts, err = c.conflicts(s, versions, step); err != nil {
+	if v.Conflicts, err = c.conflicts(s, versions, step, cached); err != nil {
 		return v, err
 	}
 	broken := &controlpb.SchemaBreak{}
@@ -134,7 +135,7 @@ func (c *Candidate) refusal(subject string, conflicts []string) error {
 }
 
 // conflicts says why the subject's level refuses the candidate. It stops at the newest version that has a reason.
-func (c *Candidate) conflicts(s *registry.Submission, versions []registry.Version, step Step) (all []string, err error) {
+func (c *Candidate) conflicts(s *registry.Submission, versions []registry.Version, step Step, outlines Outlines) (all []string, err error) {
 	switch {
 	case !s.Level.Backward() && !s.Level.Forward():
 		return nil, nil
@@ -149,18 +150,22 @@ func (c *Candidate) conflicts(s *registry.Submission, versions []registry.Versio
 			return nil, schema.Errorf(schema.NotPermitted, "the level %s would compare the schema with more than %d MiB of versions: delete old ones", s.Level, MaxComparedBytes>>20)
 		}
 	}
+	if len(versions) == 1 { // the next request compares with another
+		outlines = parseOutline
+	}
+	own := sync.OnceValue(c.parsed.Outline)
 	for i := len(versions) - 1; i >= 0 && err == nil && len(all) == 0; i-- {
-		err = step(func() error { all = c.conflictsWith(versions[i], s.Level); return nil })
+		err = step(func() error { all = conflictsWith(own(), versions[i], s.Level, outlines); return nil })
 	}
 	return all, err
 }
 
-func (c *Candidate) conflictsWith(v registry.Version, level schema.Level) (all []string) {
-	old, err := formats.Parse(v.Text.Bundle())
+func conflictsWith(next *formats.Outline, v registry.Version, level schema.Level, outlines Outlines) (all []string) {
+	old, err := outlines(v.Text)
 	if err != nil {
 		return []string{fmt.Sprintf("version %d can't be compared with it: %v", v.Number, err)}
 	}
-	add := func(applies bool, reader, writer *formats.Schema, format string) {
+	add := func(applies bool, reader, writer *formats.Outline, format string) {
 		if !applies {
 			return
 		}
@@ -168,8 +173,8 @@ func (c *Candidate) conflictsWith(v registry.Version, level schema.Level) (all [
 			all = append(all, fmt.Sprintf(format+", which the level %s requires: %s", v.Number, level, strings.Join(reasons, "; ")))
 		}
 	}
-	add(level.Backward(), c.parsed, old, "it can't read the records of version %d")
-	add(level.Forward(), old, c.parsed, "version %d can't read its records")
+	add(level.Backward(), next, old, "it can't read the records of version %d")
+	add(level.Forward(), old, next, "version %d can't read its records")
 	return all
 }
 

@@ -63,7 +63,7 @@ func TestAWriterGetsAnIDThatCountsAsItDoes(t *testing.T) {
 		if c.denied {
 			s.Denied = errors.New("read only")
 		}
-		v, err := Judge(q, s, false, func(work func() error) error { return work() })
+		v, err := Judge(q, s, false, func(work func() error) error { return work() }, parseOutline)
 		if err != nil || (v.Command != nil) != (c.want == added) || (c.want != added && v.GUID != s.Had[c.want].GUID()) {
 			t.Errorf("%s: %v, %v", name, v, err)
 		}

@@ -151,10 +151,10 @@ func TestChangesBeyondTheListOfFieldsAreFound(t *testing.T) {
 			if fields := a.Fields(); len(fields) > shape.MaxFields+1 || fields[len(fields)-1].Path != shape.More {
 				t.Errorf("%s: %d fields", kind, len(fields))
 			}
-			if found := slices.Concat(Breaks(a, same), Conflicts(a, same)); found != nil {
+			if found := slices.Concat(Breaks(a, same), conflicts(a, same)); found != nil {
 				t.Errorf("%s differs from itself: %q", kind, found)
 			}
-			for _, found := range [][]string{Breaks(a, b), Conflicts(a, b)} {
+			for _, found := range [][]string{Breaks(a, b), conflicts(a, b)} {
 				if len(found) == 0 || len(found) > bounded.MaxSentences || !strings.Contains(found[0], "leaf") {
 					t.Errorf("%s: %q", kind, found)
 				}
@@ -168,7 +168,7 @@ func TestComparisonsThatGiveUpDontPass(t *testing.T) {
 		return parsed(t, schema.JSON, fmt.Sprintf(`{"$ref":"#/$defs/0","$defs":{%s,"%d":{"$ref":"#"}}}`, series(n, `"~":{"items":{"$ref":"#/$defs/@"}}`, ","), n))
 	}
 	a, b := ring(1000), ring(1001)
-	for _, found := range [][]string{Conflicts(a, b), Breaks(a, b)} {
+	for _, found := range [][]string{conflicts(a, b), Breaks(a, b)} {
 		if !slices.Contains(found, bounded.TooComplex) {
 			t.Errorf("got %q", found)
 		}
@@ -274,7 +274,7 @@ func BenchmarkLargest(b *testing.B) {
 			for b.Loop() {
 				_, s, err := Canonical(bundle(c[0], c[2]), false)
 				must(s, err).Fields()
-				b.ReportMetric(float64(len(Conflicts(s, before))+len(Breaks(before, s))), "sentences")
+				b.ReportMetric(float64(len(conflicts(s, before))+len(Breaks(before, s))), "sentences")
 			}
 		})
 	}

@@ -159,7 +159,7 @@ func TestVerdictsOnOneofsAndImports(t *testing.T) {
 		{size, `c.Box.Size s = 1;`, "int32 can't be read as string"},
 	} {
 		reader, writer := parse(c.reader), parse(c.writer)
-		if found := Conflicts(reader, writer); (found == nil) != (c.conflict == "") || !strings.Contains(fmt.Sprint(found), c.conflict) || Breaks(writer, reader) == nil {
+		if found := conflicts(reader, writer); (found == nil) != (c.conflict == "") || !strings.Contains(fmt.Sprint(found), c.conflict) || Breaks(writer, reader) == nil {
 			t.Errorf("%s reads %s: conflicts %q, breaks %q", c.reader, c.writer, found, Breaks(writer, reader))
 		}
 	}
@@ -178,7 +178,7 @@ func TestVerdictsOnWhatIsUnevaluated(t *testing.T) {
 		{items, items + `,"prefixItems":[{}]`}, {items + `,"prefixItems":[{"type":"null"}]`, items},
 		{`"items":B`, items + `,"contains":{}`}, {`"items":B`, items + `,"allOf":[{"prefixItems":[{}]}]`}, {members, members + `,"properties":{"a":{}}`},
 	}) {
-		if found := Conflicts(parse(c[0]), parse(c[1])); (found == nil) != (i < len(reads)) {
+		if found := conflicts(parse(c[0]), parse(c[1])); (found == nil) != (i < len(reads)) {
 			t.Errorf("%s reads %s: %q", c[0], c[1], found)
 		}
 	}

@@ -192,20 +192,6 @@ func (s *Schema) FromJSON(line []byte) (payload []byte, err error) {
 	return payload, nil
 }
 
-// Conflicts gives Confluent's verdict: why reader can't read what writer wrote.
-func Conflicts(reader, writer *Schema) []string {
-	switch r, w := reader.parsed, writer.parsed; {
-	case reader.kind != writer.kind:
-		return []string{fmt.Sprintf("%s can't be read as %s", writer.kind, reader.kind)}
-	case reader.kind == schema.Avro:
-		return avro.Conflicts(r.(*avro.Schema), w.(*avro.Schema))
-	case reader.kind == schema.JSON:
-		return jsonschema.Conflicts(r.(*jsonschema.Schema), w.(*jsonschema.Schema))
-	default:
-		return protobuf.Conflicts(r.(*protobuf.Schema), w.(*protobuf.Schema))
-	}
-}
-
 // Breaks names what a running reader would notice: every change but added fields and docs.
 func Breaks(before, after *Schema) []string {
 	var found []string

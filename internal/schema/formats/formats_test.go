@@ -139,7 +139,7 @@ func scriptLine(t *testing.T, command, line, text string, with func(string) *sch
 	if stored(t, b, false).Normal == stored(t, with(text), false).Normal {
 		line += "\n  the same schema"
 	}
-	for i, sentences := range [][]string{Conflicts(next, s), Conflicts(s, next), Breaks(s, next)} {
+	for i, sentences := range [][]string{conflicts(next, s), conflicts(s, next), Breaks(s, next)} {
 		for _, sentence := range sentences {
 			line += "\n  " + []string{"backward", "forward", "break"}[i] + ": " + sentence
 		}
@@ -149,8 +149,8 @@ func scriptLine(t *testing.T, command, line, text string, with func(string) *sch
 
 func TestAnotherTypeConflictsAndBreaks(t *testing.T) {
 	a, b := parsed(t, "", `"string"`), parsed(t, schema.JSON, `{"type":"string"}`)
-	if Conflicts(a, b) == nil || Breaks(a, b) == nil || a.Type() != schema.Avro {
-		t.Fatal(Conflicts(a, b), Breaks(a, b), a.Type())
+	if conflicts(a, b) == nil || Breaks(a, b) == nil || a.Type() != schema.Avro {
+		t.Fatal(conflicts(a, b), Breaks(a, b), a.Type())
 	}
 }
 

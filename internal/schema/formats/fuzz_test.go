@@ -55,7 +55,7 @@ func FuzzSchema(f *testing.F) {
 				t.Fatalf("%q can't be sent", field)
 			}
 		}
-		if other := others[kind]; max(len(Conflicts(s, other)), len(Conflicts(other, s)), len(Breaks(s, other))) > 20 {
+		if other := others[kind]; max(len(conflicts(s, other)), len(conflicts(other, s)), len(Breaks(s, other))) > 20 {
 			t.Fatal("too many sentences")
 		}
 		convert(t, s, []byte(`{"id":1}`))

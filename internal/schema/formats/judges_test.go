@@ -30,7 +30,7 @@ func TestJudgeAvro(t *testing.T) {
 		verdict := "compatible"
 		if reader == nil || writer == nil {
 			verdict = "invalid"
-		} else if Conflicts(reader, writer) != nil {
+		} else if conflicts(reader, writer) != nil {
 			verdict = "conflict"
 		}
 		texts, ours = append(texts, r+"\n"+w), append(ours, verdict)
@@ -118,7 +118,7 @@ func TestJudgeProtobuf(t *testing.T) {
 	}
 	for _, pair := range pairs {
 		checkSpellings(t, schema.Protobuf, pair[0])
-		if found := Conflicts(parsed(t, schema.Protobuf, pair[1]), parsed(t, schema.Protobuf, pair[0])); found != nil {
+		if found := conflicts(parsed(t, schema.Protobuf, pair[1]), parsed(t, schema.Protobuf, pair[0])); found != nil {
 			t.Fatalf("buf accepts\n%s%sand we say %q", pair[0], pair[1], found)
 		}
 	}

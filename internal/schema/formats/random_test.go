@@ -141,11 +141,11 @@ func (j judged) allows(t *testing.T, document string) bool {
 func judgeJSON(t *testing.T, seed uint64) (confirmed int) {
 	a, b := twins(seed)
 	writer, reader := a.judged(t, seed), b.judged(t, seed)
-	if found := Conflicts(parsed(t, schema.JSON, writer.text), writer.ours); found != nil {
+	if found := conflicts(parsed(t, schema.JSON, writer.text), writer.ours); found != nil {
 		t.Fatalf("%s conflicts with itself: %q", writer.text, found)
 	}
 	// Confluent's rules don't ask whether the choices of a oneOf overlap.
-	compatible := Conflicts(reader.ours, writer.ours) == nil && reader.text != writer.text && !strings.Contains(reader.text+writer.text, "oneOf")
+	compatible := conflicts(reader.ours, writer.ours) == nil && reader.text != writer.text && !strings.Contains(reader.text+writer.text, "oneOf")
 	for range 30 {
 		if document := a.document(0); writer.allows(t, document) && compatible {
 			if confirmed++; !reader.allows(t, document) {

@@ -1,6 +1,8 @@
 package avro
 
 import (
+	"slices"
+
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 )
 
@@ -19,6 +21,10 @@ func (c *comparison) compare(r, w *Schema) (found bounded.Faults) {
 	if !c.Enter(8) {
 		return nil
 	}
+	if samePrimitives(r, w) { // most fields end here, and remembering them would cost more than all else
+		c.Leave(nil)
+		return nil
+	}
 	pair := [2]*Schema{r, w}
 	found, ok := c.known[pair]
 	if !ok {
@@ -28,6 +34,11 @@ func (c *comparison) compare(r, w *Schema) (found bounded.Faults) {
 	}
 	c.Leave(found)
 	return found
+}
+
+// samePrimitives reports whether two types are one primitive type, or unions of the same ones.
+func samePrimitives(r, w *Schema) bool {
+	return r.kind == w.kind && (r.kind < kindRecord || (r.kind == kindUnion && slices.EqualFunc(r.branches, w.branches, samePrimitives)))
 }
 
 // matches looks only at kinds and names.

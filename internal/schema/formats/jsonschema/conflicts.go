@@ -2,6 +2,7 @@ package jsonschema
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -32,7 +33,7 @@ func fault(text string) bounded.Faults { return bounded.Faults{{Text: text}} }
 
 func (c *comparison) accepts(r, w *Schema, of types) bounded.Faults {
 	w = cmp.Or(w, c.open)
-	if of &= w.types; !c.Spend(1) || r == nil || of == 0 || !c.Enter(8) {
+	if of &= w.types; !c.Spend(1) || r == nil || of == 0 || r.allowsAll(of) || !c.Enter(8) {
 		return nil
 	}
 	q := question{r, w, of}
@@ -49,6 +50,13 @@ func (c *comparison) accepts(r, w *Schema, of types) bounded.Faults {
 	}
 	c.Leave(found)
 	return found
+}
+
+// allowsAll reports whether a schema plainly allows every value of some scalar types. Most properties end here, and remembering them would
+// cost more than all else.
+func (s *Schema) allowsAll(of types) bool {
+	return of&^s.types == 0 && of&(array|object) == 0 && !s.combines && s.enum == nil && s.pattern == nil &&
+		cmp.Or(s.lower, s.upper, s.multiple) == nil && s.length.covers(span{0, math.MaxInt})
 }
 
 // test says why a writer's own keywords don't ensure something.

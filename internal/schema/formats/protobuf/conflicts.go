@@ -10,29 +10,26 @@ import (
 )
 
 // Conflicts says why reader can't read all that writer can write.
-func Conflicts(reader, writer *Schema) []string {
+func Conflicts(reader, writer *Outline) []string {
 	c := comparison{seen: map[pair]bool{}}
-	if r, w := reader.file.Package(), writer.file.Package(); r != w {
-		c.found.Addf("", "the writer's package is %q, and the reader's %q", w, r)
+	if reader.pack != writer.pack {
+		c.found.Addf("", "the writer's package is %q, and the reader's %q", writer.pack, reader.pack)
 		return c.Verdict(c.found)
 	}
-	known := reader.byName()
-	for _, w := range allMessages(writer.file.Messages()) {
-		if r := known[w.FullName()]; r != nil {
+	for _, w := range writer.messages {
+		if r := reader.byName[w.name]; r != nil {
 			c.push(pair{r, w})
 		} else {
-			c.found.Addf("", "the reader lacks the message %s", w.FullName())
+			c.found.Addf("", "the reader lacks the message %s", w.name)
 		}
 	}
-	for i := 0; i < len(c.queue) && c.Spend(1+c.queue[i].reader.Fields().Len()+c.queue[i].writer.Fields().Len()); i++ {
+	for i := 0; i < len(c.queue) && c.Spend(1+len(c.queue[i].reader.fields)+len(c.queue[i].writer.fields)); i++ {
 		c.message(c.queue[i].reader, c.queue[i].writer)
 	}
 	return c.Verdict(c.found)
 }
 
-type pair struct {
-	reader, writer protoreflect.MessageDescriptor
-}
+type pair struct{ reader, writer *messageOutline }
 
 type comparison struct {
 	bounded.Work
@@ -59,49 +56,50 @@ func oneofOf(f protoreflect.FieldDescriptor) protoreflect.Name {
 	return f.ContainingOneof().Name()
 }
 
-func (c *comparison) message(reader, writer protoreflect.MessageDescriptor) {
-	remains := map[protoreflect.Name]bool{} // the writer's oneofs whose name, or one of whose fields, the reader has
-	for w := range each(writer.Fields()) {
-		if name := oneofOf(w); name != "" && (reader.Oneofs().ByName(name) != nil || reader.Fields().ByNumber(w.Number()) != nil) {
-			remains[name] = true
+func (c *comparison) message(reader, writer *messageOutline) {
+	remains := map[string]bool{} // the writer's oneofs whose name, or one of whose fields, the reader has
+	for _, w := range writer.fields {
+		if w.oneof != "" && (reader.oneofs[w.oneof] || reader.field(w.number) != nil) {
+			remains[w.oneof] = true
 		}
 	}
-	for w := range each(writer.Fields()) {
-		switch r, path := reader.Fields().ByNumber(w.Number()), string(w.FullName()); {
-		case r == nil && required(w):
-			c.found.Addf(path, "it is required, and the reader lacks it")
-		case r == nil && remains[oneofOf(w)] && !reader.ReservedRanges().Has(w.Number()):
-			c.found.Addf(path, "the reader lacks this choice of the oneof %s", oneofOf(w))
+	for i := range writer.fields {
+		w := &writer.fields[i]
+		switch r := reader.field(w.number); {
+		case r == nil && w.required:
+			c.found.Addf(writer.name+"."+w.name, "it is required, and the reader lacks it")
+		case r == nil && remains[w.oneof] && !reader.reserves(w.number):
+			c.found.Addf(writer.name+"."+w.name, "the reader lacks this choice of the oneof %s", w.oneof)
 		case r != nil && !c.readable(r, w):
-			c.found.Addf(path, "%s can't be read as %s", describe(w), describe(r))
+			c.found.Addf(writer.name+"."+w.name, "%s can't be read as %s", w.described, r.described)
 		}
 	}
-	first := map[protoreflect.Name]protoreflect.FieldDescriptor{} // of the writer's fields in each of the reader's oneofs
-	for r := range each(reader.Fields()) {
-		switch w, other := writer.Fields().ByNumber(r.Number()), first[oneofOf(r)]; {
-		case required(r) && !required(w):
-			c.found.Addf(string(r.FullName()), "the reader requires it, and the writer doesn't")
-		case w == nil || oneofOf(r) == "":
+	first := map[string]*fieldOutline{} // of the writer's fields in each of the reader's oneofs
+	for _, r := range reader.fields {
+		switch w, other := writer.field(r.number), first[r.oneof]; {
+		case r.required && (w == nil || !w.required):
+			c.found.Addf(reader.name+"."+r.name, "the reader requires it, and the writer doesn't")
+		case w == nil || r.oneof == "":
 		case other == nil:
-			first[oneofOf(r)] = w
-		case oneofOf(w) == "" || oneofOf(w) != oneofOf(other):
-			c.found.Addf(string(r.FullName()), "the writer can set it together with %s, and the reader's oneof %s keeps only one", other.Name(), oneofOf(r))
+			first[r.oneof] = w
+		case w.oneof == "" || w.oneof != other.oneof:
+			c.found.Addf(reader.name+"."+r.name, "the writer can set it together with %s, and the reader's oneof %s keeps only one", other.name, r.oneof)
 		}
 	}
 }
 
-func (c *comparison) readable(r, w protoreflect.FieldDescriptor) bool {
+func (c *comparison) readable(r, w *fieldOutline) bool {
 	switch {
-	case family(r.Kind()) != family(w.Kind()):
+	case family(r.kind) != family(w.kind):
 		return false
-	case r.IsMap() && w.IsMap():
-		return c.readable(r.MapKey(), w.MapKey()) && c.readable(r.MapValue(), w.MapValue())
-	case r.Message() == nil:
-		return r.IsList() == w.IsList() || wireType(r.Kind()) == protowire.BytesType // lists of numbers may be packed
-	case localName(r.Message()) != localName(w.Message()):
+	case r.isMap && w.isMap:
+		return c.readable(r.message.field(1), w.message.field(1)) && c.readable(r.message.field(2), w.message.field(2))
+	case r.message == nil:
+		return r.list == w.list || wireType(r.kind) == protowire.BytesType // lists of numbers may be packed
+	case r.message.localName != w.message.localName:
 		return false
 	}
-	c.push(pair{r.Message(), w.Message()})
+	c.push(pair{r.message, w.message})
 	return true
 }
 

@@ -85,6 +85,7 @@ func (s *Subject) tidy() error {
 // History is what a file says about a subject.
 type History struct {
 	Compatibility *Level    `yaml:"compatibility" doc:"Which new versions are accepted: NONE, BACKWARD, FORWARD or FULL, the last three also with _TRANSITIVE, or default. Without this field, the level stays."`
+	Accepted      string    `yaml:"accepted" doc:"A checksum that export writes. While the first versions, the level and the contract match it, those versions need no breaking."`
 	Versions      []Version `yaml:"versions" doc:"Schemas, oldest first. apply adds those that are missing, and deletes none."`
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -24,7 +25,7 @@ type registry struct {
 	topics map[string]*controlpb.TopicSchemas
 	groups map[string]string             // that copy from each outside registry. A plan adds those of its files
 	bytes  map[string]int64              // that each group uses
-	texts  map[int32]clusterfile.Version // only those that readTexts has read
+	texts  map[int32]clusterfile.Version // only those that readText has read
 }
 
 func (x *Cluster) readSchemas(ctx context.Context, c *client.Client) error {
@@ -78,29 +79,51 @@ func (r *registry) idsOf(s *subject) (versions, had []int32) {
 	return versions, had
 }
 
-func (r *registry) readTexts(ctx context.Context, c *client.Client, name schemas.Subject, ids ...int32) error {
-	for _, id := range ids {
-		if r.texts[id].Bundle == nil {
-			b, err := name.Schema(ctx, c, id)
-			if err != nil {
-				return fmt.Errorf("subject %s: %w", name, err)
-			}
-			r.texts[id] = clusterfile.VersionOf(b)
-		}
+// storedText is a schema, with a subject that lets the caller read it.
+type storedText struct {
+	subject schemas.Subject
+	id      int32
+}
+
+func (r *registry) readText(ctx context.Context, c *client.Client, t storedText) error {
+	if r.texts[t.id].Bundle != nil {
+		return nil
 	}
+	b, err := t.subject.Schema(ctx, c, t.id)
+	if err != nil {
+		return fmt.Errorf("subject %s: %w", t.subject, err)
+	}
+	r.texts[t.id] = clusterfile.VersionOf(b)
 	return nil
 }
 
 // readTextsFor reads the schemas with which the versions of files are compared. All of a cluster's may be a hundred megabytes.
 func (x *Cluster) readTextsFor(ctx context.Context, c *client.Client, wanted []object) error {
+	var all []storedText
 	for _, o := range wanted {
 		if s, is := o.(*subject); is && len(s.entry.Versions) > 0 {
-			if err := x.registry.readTexts(ctx, c, s.name, slices.Concat(x.registry.idsOf(x.objects.subject(s.name)))...); err != nil {
-				return err
+			ids := slices.Concat(x.registry.idsOf(x.objects.subject(s.name)))
+			for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+				all = append(all, storedText{s.name, id})
 			}
 		}
 	}
-	return nil
+	return bulk.Each(ctx, "reading schemas", all, func(ctx context.Context, t storedText) error { return x.registry.readText(ctx, c, t) })
+}
+
+// textsAhead is how many schemas an export reads at once. It may read that many beyond its room, and each can have megabytes.
+const textsAhead = 16
+
+// readAhead reads the first of some schemas, together with those that follow it.
+func (r *registry) readAhead(ctx context.Context, c *client.Client, next []storedText) error {
+	if r.texts[next[0].id].Bundle != nil {
+		return nil
+	}
+	results, err := bulk.Job{Items: min(len(next), textsAhead)}.Run(ctx, func(ctx context.Context, i int) error { return r.readText(ctx, c, next[i]) })
+	if len(results) > 0 { // another that has failed is read again when it is the first
+		return results[0]
+	}
+	return err
 }
 
 // ExportSchemas adds the subjects of a file's topics, and perhaps those of all groups. Each version repeats its imports, so a few stored
@@ -115,13 +138,22 @@ func (x *Cluster) ExportSchemas(ctx context.Context, c *client.Client, f *cluste
 		fields[schemas.Subject{Name: schema.SubjectOf(t.Name, true)}] = &f.Topics[i].KeySchema
 		fields[schemas.Subject{Name: schema.SubjectOf(t.Name, false)}] = &f.Topics[i].ValueSchema
 	}
-	for _, s := range allOf[*subject](x.objects) {
-		if fields[s.name] == nil && !(ofGroups && s.name.Group != "") {
-			continue
+	subjects := those(allOf[*subject](x.objects), func(s *subject) bool { return fields[s.name] != nil || (ofGroups && s.name.Group != "") })
+	var queue []storedText
+	for _, s := range subjects {
+		for _, v := range x.ownVersions(s) {
+			queue = append(queue, storedText{s.name, v.GetId()})
 		}
+	}
+	task := progress.Begin(ctx, "reading schemas")
+	defer task.End()
+	for i, s := range subjects {
+		task.Set("reading schemas: %d of %d subjects", i, len(subjects))
+		next := queue
+		queue = queue[len(x.ownVersions(s)):]
 		holder := [2]string{s.name.Group, s.ties(x.objects).share}
 		room[holder] = cmp.Or(room[holder], new(most))
-		switch h, err := x.historyOf(ctx, c, s, room[holder]); {
+		switch h, err := x.historyOf(ctx, c, s, next, room[holder]); {
 		case x.leaveOut(errors.Is(err, errNoRoom), "subject", s.name.String(), "the schemas of its share or group exceed --max-schemas"):
 			leftOut = append(leftOut, s.name.String())
 		case err != nil:
@@ -138,23 +170,28 @@ func (x *Cluster) ExportSchemas(ctx context.Context, c *client.Client, f *cluste
 
 var errNoRoom = errors.New("the schemas are too large for the file")
 
-// acceptedEarlier is the reason for a version that today's level or contract would refuse, if the cluster knows no other.
-const acceptedEarlier = "accepted before the export"
+// ownVersions returns the versions of a subject that no agent copies from an outside registry.
+func (x *Cluster) ownVersions(s *subject) []*controlpb.SubjectVersion {
+	name, _ := s.topic()
+	return those(schemas.Live(s.stored), func(v *controlpb.SubjectVersion) bool {
+		return !isCopied(x.registry.topics[name]) || v.GetOutsideId() == 0
+	})
+}
 
-func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject, room *int64) (h clusterfile.History, _ error) {
+// historyOf exports a subject. next has the schemas of its own versions, and then those of later subjects.
+func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject, next []storedText, room *int64) (h clusterfile.History, _ error) {
 	if s.Level != "" {
 		h.Compatibility = new(clusterfile.Level(s.Level))
 	}
 	name, key := s.topic()
-	t, judge := x.registry.topics[name], x.objects.trialOf(s)
-	live := schemas.Live(s.stored)
-	own := those(live, func(v *controlpb.SubjectVersion) bool { return !isCopied(t) || v.GetOutsideId() == 0 })
-	x.leaveOut(len(own) < len(live), "versions of subject", s.name.String(), "a cluster copies them from an outside registry, with their ids")
-	for _, stored := range own {
+	t := x.registry.topics[name]
+	own := x.ownVersions(s)
+	x.leaveOut(len(own) < len(schemas.Live(s.stored)), "versions of subject", s.name.String(), "a cluster copies them from an outside registry, with their ids")
+	for i, stored := range own {
 		if *room <= 0 {
 			return h, errNoRoom
 		}
-		if err := x.registry.readTexts(ctx, c, s.name, stored.GetId()); schema.CodeOf(err) == schema.NoSchema { // just deleted
+		if err := x.registry.readAhead(ctx, c, next[i:]); schema.CodeOf(err) == schema.NoSchema { // just deleted
 			continue
 		} else if err != nil {
 			return h, err
@@ -164,19 +201,13 @@ func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject, r
 		if slices.ContainsFunc(h.Versions, v.StandsFor) { // a registry may have one schema under several ids
 			continue
 		}
-		refusal, breaks, err := judge.add(v)
-		if err != nil {
-			return h, fmt.Errorf("version %d of subject %s: %w", stored.GetVersion(), s.name, err)
-		}
 		for _, b := range t.GetBreaks() {
-			if b.GetId() == stored.GetId() && b.GetKey() == key && breaks != "" && clusterfile.IsReason(b.GetReason()) {
+			if b.GetId() == stored.GetId() && b.GetKey() == key && len(b.GetChanges()) > 0 && clusterfile.IsReason(b.GetReason()) && b.GetReason() != acceptedEarlier {
 				v.Breaking = strings.TrimSpace(b.GetReason())
 			}
 		}
-		if refusal != "" {
-			v.Breaking = cmp.Or(v.Breaking, acceptedEarlier)
-		}
 		h.Versions = append(h.Versions, v)
 	}
+	h.Accepted = x.objects.trialOf(s).vouchFor(h.Versions)
 	return h, nil
 }

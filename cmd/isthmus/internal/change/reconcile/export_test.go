@@ -28,7 +28,7 @@ func TestExportMarksTheBindingOfAJoinToken(t *testing.T) {
 func TestExportMarksVersionsOfAnOutsideRegistry(t *testing.T) {
 	x := &Cluster{registry: registry{topics: map[string]*controlpb.TopicSchemas{"orders": {Registry: "old"}}}}
 	s := &subject{name: schemas.Subject{Name: "orders-value"}, stored: &controlpb.Subject{Versions: []*controlpb.SubjectVersion{{Id: 1, OutsideId: 7}}}}
-	if h, err := x.historyOf(t.Context(), nil, s, new(int64(1<<20))); err != nil || len(h.Versions) > 0 {
+	if h, err := x.historyOf(t.Context(), nil, s, nil, new(int64(1<<20))); err != nil || len(h.Versions) > 0 {
 		t.Fatalf("%+v, %v", h, err)
 	}
 	if want := []string{`versions of subject "orders-value", because a cluster copies them from an outside registry, with their ids`}; !slices.Equal(x.LeftOut, want) {

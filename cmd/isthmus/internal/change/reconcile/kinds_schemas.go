@@ -199,8 +199,13 @@ func (x *subject) check(p *Plan, _ *Change) error {
 	if err := judge.begin(&p.cluster.registry, was); err != nil {
 		return x.Fault("", err)
 	}
-	for _, v := range x.adds {
-		refusal, breaks, err := judge.add(v)
+	accepted := judge.accepted(x.entry, &p.cluster.registry, was)
+	for i := range x.adds {
+		v := &x.adds[i]
+		refusal, breaks, err := judge.add(*v)
+		if refusal != "" && slices.ContainsFunc(accepted, v.StandsFor) {
+			v.Breaking = cmp.Or(v.Breaking, acceptedEarlier)
+		}
 		switch {
 		case err != nil:
 			return v.Fault("", err)

@@ -14,22 +14,18 @@ import (
 
 // One partner's plan can change what the next must do: it may give the copying group its grant, or leave a mirror with one reader. So
 // partners are applied in rounds. Each round reads the cluster, and plans some partners for it. The sketch has planned each after all earlier
-// ones, so a plan with the steps of its sketch doesn't depend on those that are still to be made. Such plans are made at once, and the
-// others wait for a later round. The first of a round is always made, so the rounds end.
+// ones, so a plan with the steps of its sketch doesn't depend on those that are still to be made. Such plans are made at once. The first
+// other one begins the next round.
 
 // changedByPartners are the parts of a cluster that a round can change.
 const changedByPartners = reading.AccessConfig | reading.Mirrors | reading.Reach | reading.Topics | reading.Invitations | reading.Accounts
 
-// maxWaits is the number of rounds after which a partner gets one to itself, so that the planning doesn't grow with the square of the partners.
-const maxWaits = 3
-
 // attempt is a partner that has yet to be applied.
 type attempt struct {
 	*Partner
-	o     cli.Operator // that the plan's steps use: the one of the partner's item in the current job
-	plan  *planner.Plan
-	err   error
-	waits int
+	o    cli.Operator // that the plan's steps use: the one of the partner's item in the current job
+	plan *planner.Plan
+	err  error
 }
 
 // applyPartners changes the partners' terms. One that fails doesn't stop the others, whose access may have to end.
@@ -60,13 +56,13 @@ func (p *Plan) applyPartners(o *cli.Operator, t *tally) error {
 		if err != nil {
 			return errors.Join(append(faults, err)...)
 		}
-		left = slices.DeleteFunc(left, func(a *attempt) bool { return slices.Contains(round, a) })
+		left = left[len(round):]
 	}
 	return errors.Join(faults...)
 }
 
-// planRound returns the first partner, and those that can be applied together with it. It fails only after an interrupt.
-func (p *Plan) planRound(o *cli.Operator, now *reading.Cluster, left []*attempt) (round []*attempt, _ error) {
+// planRound returns the first partner, and those after it that can be applied together with it. It fails only after an interrupt.
+func (p *Plan) planRound(o *cli.Operator, now *reading.Cluster, left []*attempt) ([]*attempt, error) {
 	now.Forget(changedByPartners)
 	v, err := mirrors.From(o.Life, *now, planner.Parts...)
 	if err != nil {
@@ -74,34 +70,27 @@ func (p *Plan) planRound(o *cli.Operator, now *reading.Cluster, left []*attempt)
 		return left[:1], o.Life.Err()
 	}
 	*now = v.Cluster
-	some := left[:min(len(left), bulk.AtOnce)]
-	if n := slices.IndexFunc(some, func(a *attempt) bool { return a.waits >= maxWaits }); n >= 0 {
-		some = some[:max(n, 1)]
-	}
-	plan := func(some []*attempt) error {
+	left = left[:min(len(left), bulk.AtOnce)]
+	taken := claims{}
+	for n := 0; n < len(left); {
+		some := left[n:min(len(left), 2*n+1)] // so at most half of the plans are in vain
 		_, err := o.RunJob(bulk.Job{Items: len(some)}, func(o *cli.Operator, i int) error {
 			a := some[i]
 			a.o = *o
 			a.plan, a.err = p.planAgain(&a.o, v, a.wish)
 			return nil
 		})
-		return err
-	}
-	if err := plan(some[:1]); err != nil || !some[0].isAsSketched() {
-		return some[:1], err
-	}
-	if err := plan(some[1:]); err != nil {
-		return nil, err
-	}
-	taken := claims{}
-	for _, a := range some {
-		if a.isAsSketched() && taken.add(a) {
-			round = append(round, a)
-		} else {
-			a.waits++
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range some {
+			if !a.isAsSketched() || !taken.add(a) {
+				return left[:max(n, 1)], nil
+			}
+			n++
 		}
 	}
-	return round, nil
+	return left, nil
 }
 
 func (a *attempt) isAsSketched() bool { return a.err == nil && slices.Equal(a.plan.Texts(), a.Steps) }

@@ -17,7 +17,7 @@ import (
 type trial struct {
 	level             schema.Level
 	ofTopic, contract bool
-	versions          []*formats.Schema
+	versions          []*formats.Outline
 	had               []parsedVersion // by the topic, also without a version
 }
 
@@ -43,7 +43,7 @@ func (t *trial) begin(r *registry, was *subject) (err error) {
 		}
 	}
 	for _, id := range versions {
-		t.versions = append(t.versions, parsed[id])
+		t.versions = append(t.versions, parsed[id].Outline())
 	}
 	for _, id := range had {
 		t.had = append(t.had, parsedVersion{r.texts[id], parsed[id]})
@@ -61,16 +61,17 @@ func (t *trial) add(v clusterfile.Version) (refusal, breaks string, _ error) {
 		breaks = strings.Join(t.breaks(next), "; ")
 		t.had = append(t.had, parsedVersion{v, next})
 	}
-	if conflicts := t.conflicts(next); len(conflicts) > 0 {
+	outline := next.Outline()
+	if conflicts := t.conflicts(outline); len(conflicts) > 0 {
 		refusal = fmt.Sprintf("the level %s refuses it: %s", t.level, strings.Join(conflicts, "; "))
 	} else if t.contract && breaks != "" {
 		refusal = "the topic's contract refuses it: " + breaks
 	}
-	t.versions = append(t.versions, next)
+	t.versions = append(t.versions, outline)
 	return refusal, breaks, nil
 }
 
-func (t *trial) conflicts(next *formats.Schema) (all []string) {
+func (t *trial) conflicts(next *formats.Outline) (all []string) {
 	for _, old := range slices.Backward(t.versions) {
 		if t.level.Backward() {
 			all = formats.Conflicts(next, old)

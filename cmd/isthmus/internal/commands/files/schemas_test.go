@@ -91,7 +91,7 @@ func TestSchemasInFiles(t *testing.T) {
 	c.says("diff -f " + tree)
 
 	c.says("export --max-schemas 200B", "lacks some subjects", `# Left out: subject "orders-value", because`, "orders-value", "!value_schema", "contract: true", "as: id.json")
-	exported, empty := c.says("export", "accepted before the export", "as: id.json", "!registry"), startCluster(t)
+	exported, empty := c.says("export", "accepted: sha256:", "as: id.json", "!registry"), startCluster(t)
 	if empty.says("apply -f " + c.file("copy.yaml", exported)); empty.says("export") != exported || empty.ids() != c.ids() {
 		t.Errorf("the export\n%s%s\ngives\n%s%s", exported, c.ids(), empty.says("export"), empty.ids())
 	}

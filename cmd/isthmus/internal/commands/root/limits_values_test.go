@@ -195,6 +195,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"schemas of a topic, and versions of a subject":                {c("internal/schema", "MaxOfTopic")},
 		"all schemas of a cluster":                                     {c("internal/schema", "MaxClusterBytes")},
 		"versions that a transitive level compares":                    {c("control/internal/schemacheck", "MaxComparedBytes")},
+		"parsed versions that the leader keeps for such levels":        {c("control/internal/schemacheck", "MaxCachedBytes")},
 		"changes of schemas by a group, or by the people of a binding": {c("control/server", "schemaBurst"), c("control/server", "schemaChanges"), c("control/server", "schemaChangeBytes")},
 		"schema ids in the keys of a batch, and in its values":         {c("internal/schema", "MaxOfRow")},
 		"outside ids that a topic wants, for keys and for values":      {c("internal/schema", "MaxWanted")},
