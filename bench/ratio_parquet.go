@@ -2,13 +2,13 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
@@ -54,27 +54,44 @@ func ratioParquet(ctx context.Context, e *Env, _ System) (Sample, error) {
 	if err := c.Compacted(ctx, 20); err != nil {
 		return Sample{}, err
 	}
-	var starting float64
-	for range 2 { // the first start installs extensions
-		if starting, err = c.duckDBSeconds(ctx, lines, records, 0); err != nil {
-			return Sample{}, err
-		}
+	least, err := c.leastSeconds(ctx, worker, lines, records)
+	if err != nil {
+		return Sample{}, err
 	}
-	s := Sample{Extra: map[string]float64{}}
-	for _, f := range orderFormats { // they take turns, because the speed of a shared machine changes
-		const times = 3
-		duckDB, err := c.duckDBSeconds(ctx, lines, records, times)
-		if err != nil {
-			return Sample{}, err
-		}
-		seconds, err := c.tableSeconds(ctx, worker, f.name, f.file != "", records)
-		if err != nil {
-			return Sample{}, err
-		}
-		s.Extra[f.name+" CPU-s"], s.Extra[f.name+" times DuckDB's CPU"] = seconds, seconds/((duckDB-starting)/times)
+	duckDB := (least["converting"] - least["starting"]) / duckDBTimes
+	s := Sample{Extra: map[string]float64{"DuckDB CPU-s": duckDB}}
+	for _, f := range orderFormats {
+		s.Extra[f.name+" times DuckDB's CPU"] = least[f.name] / duckDB
 	}
 	s.ResidentMB, err = peakMemory(worker.Pid())
 	return s, err
+}
+
+// duckDBTimes is how often one process of DuckDB converts the orders.
+const duckDBTimes = 2
+
+// leastSeconds returns the CPU time of each format, and of DuckDB. Other work on a machine can double it, so the best of some turns counts.
+func (c *Cluster) leastSeconds(ctx context.Context, worker *Agent, lines string, records int) (least map[string]float64, err error) {
+	least = map[string]float64{}
+	measure := func(name string, work func() (float64, error)) {
+		if err == nil {
+			var seconds float64
+			seconds, err = work()
+			least[name] = min(cmp.Or(least[name], seconds), seconds)
+		}
+	}
+	turns := 3
+	if c.env.Short {
+		turns = 1
+	}
+	for range turns {
+		measure("starting", func() (float64, error) { return c.duckDBSeconds(ctx, lines, records, 0) })
+		measure("converting", func() (float64, error) { return c.duckDBSeconds(ctx, lines, records, duckDBTimes) })
+		for _, f := range orderFormats {
+			measure(f.name, func() (float64, error) { return c.tableSeconds(ctx, worker, f.name, f.file != "", records) })
+		}
+	}
+	return least, err
 }
 
 // fillWithOrders creates a topic, gives it a schema unless file is empty, and writes the lines to it.
@@ -96,7 +113,7 @@ func (c *Cluster) fillWithOrders(ctx context.Context, topic, file, schema, lines
 	return err
 }
 
-// tableSeconds creates a table, and returns the worker's CPU time until that has all records.
+// tableSeconds creates a table, and returns the worker's CPU time until that has all records. Then it deletes the table.
 func (c *Cluster) tableSeconds(ctx context.Context, worker *Agent, topic string, hasSchema bool, records int) (float64, error) {
 	format := "json"
 	if hasSchema {
@@ -106,16 +123,16 @@ func (c *Cluster) tableSeconds(ctx context.Context, worker *Agent, topic string,
 	if err := readCounters(ctx, worker.Process, before); err != nil {
 		return 0, err
 	}
-	profiled := c.env.profile(ctx, c, "ratio-parquet-"+topic, 0, 10*time.Second)
-	defer profiled()
 	if err := c.operate(ctx, "table", "create", topic, "--format", format, "--layout", "nested"); err != nil {
 		return 0, err
 	}
 	if _, err := c.tableWith(ctx, topic, int64(records)); err != nil {
 		return 0, err
 	}
-	err := readCounters(ctx, worker.Process, after)
-	return after.Sum("process_cpu_seconds_total") - before.Sum("process_cpu_seconds_total"), err
+	if err := readCounters(ctx, worker.Process, after); err != nil {
+		return 0, err
+	}
+	return after.Sum("process_cpu_seconds_total") - before.Sum("process_cpu_seconds_total"), c.operate(ctx, "table", "delete", topic, "--yes")
 }
 
 // duckDBSeconds returns the CPU time in which DuckDB starts, and converts lines of JSON to Parquet a number of times.

@@ -25,16 +25,34 @@ func (c *Converter) fromJSON(value []byte) {
 		c.misfit("the value begins like one with a schema id: use the format registry")
 	case !utf8.Valid(value):
 		c.misfit("the value is not UTF-8")
-	case !strictjson.Valid(value):
-		c.misfit("the value is not valid JSON")
-	default:
-		if o := jsonOf(shared(value)); o.is(iceberg.Struct) {
-			placeMembers(c, c.root, o, c.row.Fields)
-			c.row.kept = c.row.kept || hasLoneSurrogate(value)
-		} else {
+	case !c.placeObject(value):
+		if strictjson.Valid(value) {
 			c.misfit("the value is not a JSON object")
+		} else {
+			c.misfit("the value is not valid JSON")
+		}
+	default:
+		c.row.kept = c.row.kept || hasLoneSurrogate(value)
+	}
+}
+
+// placeObject checks a text while it fills the row, to read it only once. Unless it is a valid object, the row stays as it was.
+func (c *Converter) placeObject(text []byte) bool {
+	text = bytes.TrimLeft(text, " \t\r\n")
+	if len(text) == 0 || text[0] != '{' || (c.row.wanting && !strictjson.Valid(text)) { // a wish for a column can't be taken back
+		return false
+	}
+	before := c.row
+	if placeMembers(c, c.root, jsonValue(shared(text)), c.row.Fields) {
+		return true
+	}
+	c.row = before
+	for i := range c.schema {
+		if !c.schema[i].Own() {
+			c.row.Fields[i] = iceberg.Value{}
 		}
 	}
+	return false
 }
 
 // hasLoneSurrogate reports whether valid JSON has an escape for half of a character, which UTF-8 can't hold.
@@ -55,7 +73,7 @@ func hasLoneSurrogate(value []byte) bool {
 	return false
 }
 
-// jsonValue is the text of a datum of valid JSON.
+// jsonValue is the text of a datum. next returns only valid ones.
 type jsonValue string
 
 // jsonOf returns the first value of a text. If that is not JSON, only primitive may be called.

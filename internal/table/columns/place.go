@@ -13,7 +13,7 @@ type datum[D any] interface {
 	// is reports whether the value can fill a column of a nested type.
 	is(kind iceberg.Type) bool
 	// next returns a member, element or entry of a nested value. at is 0 for the first, and then what the last call has returned. That is 0
-	// if there was no further one. A callback would be allocated for each value.
+	// if there was no further one, and negative if the value is damaged there. A callback would be allocated for each value.
 	next(at int) (key string, part D, null bool, after int)
 	// inStruct returns the value whose members belong in those of a struct.
 	inStruct(x *index) (D, fitness)
@@ -101,16 +101,18 @@ func (x *index) find(source string, n int) int {
 	return i
 }
 
-// placeMembers fills the values of an index's columns from the members of a record or an object.
-func placeMembers[D datum[D]](c *Converter, x *index, d D, values []iceberg.Value) {
-	n := 0
-	for source, member, null, at := d.next(0); at > 0; source, member, null, at = d.next(at) {
+// placeMembers fills the values of an index's columns from the members of a record or an object. It reports whether it has read all.
+func placeMembers[D datum[D]](c *Converter, x *index, d D, values []iceberg.Value) bool {
+	for n, at := 0, 0; ; n++ {
+		source, member, null, after := d.next(at)
+		if at = after; at <= 0 {
+			return at == 0
+		}
 		if i := x.find(source, n); !null {
 			place(c, x, i, source, member, values)
 		} else if i >= 0 && !values[i].IsNull() {
 			c.misfit("field %.40q appears twice", x.path+source) // most consumers would take the null
 		}
-		n++
 	}
 }
 

@@ -115,15 +115,16 @@ func (c *Converter) readProtobuf(s *registered, payload []byte) (*avroType, *nod
 	if err != nil {
 		return nil, nil, err
 	}
-	t := c.types[s].message(m.Descriptor())
-	if err := t.vet(payload[schema.IndexesLen(payload):]); err != nil {
+	t, indexes := c.types[s].message(m.Descriptor()), schema.IndexesLen(payload)
+	if err := t.vet(payload[indexes:]); err != nil {
 		return nil, nil, err
 	}
 	r, v := protoReader{nodes: &c.nodes}, &c.nodes.Take(1)[0]
 	if r.record(t, m, v); r.err != nil {
 		return nil, nil, r.err
 	}
-	if c.row.kept = r.unknown || s.protobuf.Doubtful(payload); r.outOfRange != "" {
+	doubtful := indexes > 1 && s.protobuf.Doubtful(payload) // one byte can only name the first message
+	if c.row.kept = r.unknown || doubtful; r.outOfRange != "" {
 		c.misfit("field %.40q is out of range", r.outOfRange)
 	}
 	return t.avroType, v, nil

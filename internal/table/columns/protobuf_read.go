@@ -49,8 +49,8 @@ type protoField struct {
 const maxProtoDepth = 100
 
 func (s *protoSchema) message(d protoreflect.MessageDescriptor) *protoMessage {
-	if d == nil || s.messages[d] != nil {
-		return s.messages[d]
+	if m := s.messages[d]; m != nil || d == nil {
+		return m
 	}
 	t := s.types.record(d)
 	m := &protoMessage{avroType: t, of: d, wellKnown: wellKnown(d), levels: maxProtoDepth} // if it contains itself

@@ -121,6 +121,7 @@ func tagOf(r *iceberg.Row) (tag schema.Tag, body []byte, ok bool) {
 func (c *Converter) schemasOf(ctx context.Context, rows []iceberg.Row) (all []*registered, err error) {
 	all = make([]*registered, len(rows))
 	changes := c.changes
+	var last need
 	for i := 0; i < len(rows) && c.format == table.Registry; i++ {
 		tag, body, ok := tagOf(&rows[i])
 		if !ok {
@@ -129,7 +130,14 @@ func (c *Converter) schemasOf(ctx context.Context, rows []iceberg.Row) (all []*r
 		if all[i], err = c.schemaOf(ctx, tag); err != nil {
 			return nil, err
 		}
-		c.needColumns(all[i], body, c.keptOf(&rows[i], all[i], body))
+		n := need{schema: all[i], kept: c.keptOf(&rows[i], all[i], body)}
+		if n.schema.protobuf != nil {
+			n.message, _, _ = n.schema.protobuf.Message(body) // fromProtobuf reports the error
+		}
+		if n != last {
+			c.needColumns(n)
+		}
+		last = n
 	}
 	if c.changes != changes {
 		c.reindex()
@@ -145,11 +153,8 @@ type need struct {
 }
 
 // needColumns gives columns to the fields of a value in Avro or Protobuf.
-func (c *Converter) needColumns(s *registered, body []byte, kept *field.Selection) {
-	n := need{schema: s, kept: kept}
-	if s.protobuf != nil {
-		n.message, _, _ = s.protobuf.Message(body) // fromProtobuf reports the error
-	}
+func (c *Converter) needColumns(n need) {
+	s := n.schema
 	if !c.needed[n] && len(c.needed) >= 2*maxSchemas { // producers choose the headers too
 		n.kept = nil
 	}

@@ -11,7 +11,7 @@ import (
 
 // batch collects the values of some rows by their leaves, because Parquet's writer takes many values at little more cost than one.
 type batch struct {
-	leaves  [][]parquet.Value // each is null beyond its length
+	leaves  [][]parquet.Value
 	content arena.Arena[byte] // of strings, bytes and long decimals
 	rows    int
 	bytes   int // that the values take in a file before compression, about
@@ -60,34 +60,34 @@ func (b *batch) addValue(f *leaf, v *Value, path []step, at levels) {
 		*values = slices.Grow(*values, 1)
 		b.memory += (cap(*values) - room) * valueSize
 	}
-	// The writer of a column ignores the column that a value names. So a value whose levels are 0 needs no call of Level, which is slow.
-	*values = (*values)[:len(*values)+1]
-	added := &(*values)[len(*values)-1]
+	*values = append(*values, v.Value)
+	added := fieldsOf(&(*values)[len(*values)-1])
+	added.repetition, added.definition = uint8(at.repetition), uint8(f.defined)
 	switch b.bytes += 4; {
-	case v.Value.IsNull() && at.definition == 0:
 	case v.Value.IsNull():
-		*added = parquet.Value{}.Level(at.repetition, at.definition, f.index)
-	case v.Kind() == parquet.ByteArray:
-		*added = parquet.ByteArrayValue(b.keep(v.ByteArray())).Level(at.repetition, f.defined, f.index)
-	case v.Kind() == parquet.FixedLenByteArray:
-		*added = parquet.FixedLenByteArrayValue(b.keep(v.ByteArray())).Level(at.repetition, f.defined, f.index)
-	case f.defined == 0:
-		*added = v.Value
-	default:
-		*added = v.Level(at.repetition, f.defined, f.index)
+		added.definition = uint8(at.definition)
+	case v.Kind() == parquet.ByteArray || v.Kind() == parquet.FixedLenByteArray:
+		kept := b.content.Take(int(added.size))
+		b.bytes += copy(kept, v.ByteArray())
+		added.content = unsafe.SliceData(kept)
 	}
 }
 
-func (b *batch) keep(content []byte) []byte {
-	kept := b.content.Take(len(content))
-	b.bytes += copy(kept, content)
-	return kept
+// valueFields are those of a parquet.Value, which a test checks. Its method Level returns a changed copy, and those copies would take a
+// tenth of a table's CPU time. The writer of a column needs no number of a column.
+type valueFields struct {
+	content                *byte
+	size                   uint64
+	_                      int8
+	definition, repetition uint8
 }
+
+func fieldsOf(v *parquet.Value) *valueFields { return (*valueFields)(unsafe.Pointer(v)) }
 
 // reset empties the batch.
 func (b *batch) reset() {
 	for i, values := range b.leaves {
-		clear(values)
+		clear(values) // they may point to megabytes
 		b.leaves[i] = values[:0]
 	}
 	b.content.Reset()

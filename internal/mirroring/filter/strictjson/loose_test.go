@@ -11,7 +11,7 @@ import (
 func FuzzLooseJSON(f *testing.F) {
 	for _, seed := range []string{
 		``, ` `, `{"a":[1,-0.5e+3,true,null,"\u00e9\n"]} `, `{"a":-}`, `{"a":01}`, `{"a":1.}`, `{"a":1e}`, `{"a":"\u12"}`, `{"a":"\x"}`,
-		"{\"a\":\"\t\"}", `{"a":1,}`, `[1,]`, `{} {}`, `{"a":NaN}`, "{}\x00", `{"a":"\ud800"}`, `{ "a" : {"b":"}"} , "\u0061\"" : [ ] }`, `[ [], {}, 1 ]`, `[ ]`, "[\"\xff\"]",
+		"{\"a\":\"\t\"}", `{"a":1,}`, `[1,]`, `{} {}`, `{"a":NaN}`, "{}\x00", `{"a":"\ud800"}`, `{ "a" : {"b":"}"} , "\u0061\"" : [ ] }`, `[ [], {}, 1 ]`, `[ ]`, `[1}`, `[1 2]`, `{a":1}`, `{"a" 1}`, `{"a":1`, `[`, `[] 1`, "[\"\xff\"]",
 	} {
 		f.Add([]byte(seed))
 	}
@@ -20,7 +20,12 @@ func FuzzLooseJSON(f *testing.F) {
 		if valid != json.Valid(text) {
 			t.Fatalf("%q: valid is %t, unlike for the standard library", text, valid)
 		}
-		if text = bytes.TrimLeft(text, " \t\r\n"); !valid || (text[0] != '{' && text[0] != '[') {
+		if text = bytes.TrimLeft(text, " \t\r\n"); len(text) == 0 || (text[0] != '{' && text[0] != '[') {
+			return
+		}
+		if wholeByNext(text) != valid {
+			t.Fatalf("%q: valid is %t, but not for Next", text, valid)
+		} else if !valid {
 			return
 		}
 		library := jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
@@ -44,10 +49,18 @@ func FuzzLooseJSON(f *testing.F) {
 	})
 }
 
+func wholeByNext(text []byte) bool {
+	_, _, at := Next(text, 0)
+	for at > 0 {
+		_, _, at = Next(text, at)
+	}
+	return at == 0
+}
+
 func TestTheDepthOfLooseJSONHasALimit(t *testing.T) {
 	for depth, want := range map[int]bool{MaxLooseDepth: true, MaxLooseDepth + 1: false, 20_000_000: false} {
-		if got := Valid([]byte(strings.Repeat("[", depth) + strings.Repeat("]", depth))); got != want {
-			t.Errorf("depth %d: valid is %t", depth, got)
+		if text := []byte(strings.Repeat("[", depth) + strings.Repeat("]", depth)); Valid(text) != want || wholeByNext(text) != want {
+			t.Errorf("depth %d: valid isn't %t", depth, want)
 		}
 	}
 }
