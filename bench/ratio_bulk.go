@@ -175,7 +175,7 @@ func growingSchema(kind string, fields int) *schemapb.Bundle {
 	return &schemapb.Bundle{Schema: &schemapb.Schema{Type: kind, Text: fmt.Sprintf(form[0], strings.Join(all, form[2]))}}
 }
 
-// transitiveLevels measures the last 20 versions of each history. All but the first of the others are added without checks, to save time.
+// transitiveLevels measures the last 20 versions of each history. The earlier ones are added without checks, to save time.
 func transitiveLevels(ctx context.Context, e *Env, _ System) (Sample, error) {
 	c, err := e.StartIsthmus(ctx, Options{Fetch: -1})
 	if err != nil {

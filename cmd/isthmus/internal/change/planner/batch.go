@@ -48,6 +48,7 @@ func NewBatch(v *mirrors.Cluster, wishes []Wish) *Batch {
 	for _, g := range v.Guests { // a guest's plan must know which addresses the others use
 		b.isPartner[g.Group] = false
 	}
+	b.noteCopiers(wishes)
 	b.findOwnShares(wishes)
 	b.split(v.Reach.Facts)
 	for _, x := range v.Bindings {
@@ -67,6 +68,21 @@ func NewBatch(v *mirrors.Cluster, wishes []Wish) *Batch {
 		owner.topics = append(owner.topics, name)
 	}
 	return b
+}
+
+// noteCopiers shows everybody the grants of the groups that may copy their first mirror. They look like partners until then.
+func (b *Batch) noteCopiers(wishes []Wish) {
+	for _, w := range wishes {
+		for _, t := range w.Put {
+			switch {
+			case t.Copy == nil:
+			case t.Copy.Group != "":
+				b.isPartner[t.Copy.Group] = false
+			case len(b.whole.Mirrors.GetGroups()) == 1:
+				b.isPartner[b.whole.Mirrors.GetGroups()[0].GetName()] = false
+			}
+		}
+	}
 }
 
 // findOwnShares finds the shares for partners' mirrors with which no other partner has anything to do.

@@ -107,6 +107,13 @@ func TestManyPartnersGetWhatTheyWouldGetOneByOne(t *testing.T) {
 	compare()
 }
 
+func TestAPlanKnowsTheGrantsOfAGroupThatHasYetToCopy(t *testing.T) {
+	t.Parallel()
+	c := startShop(t)
+	c.says("apply -f " + c.file("own.yaml", shop+"grants: [{name: reads, group: export, access: read, share: default}]"))
+	c.exits(3, "diff -o json"+c.with(acme("30d", filtered)), "export-produce-", "!export-fetch-")
+}
+
 func TestAnExportVouchesOnlyForItsOwnHistory(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
