@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
-func (d dice) protobuf(proto2 bool) string {
+func (d dice) messages(proto2 bool) string {
 	kind := func(d dice) string {
 		return d.pick("int32", "int64", "sint32", "fixed32", "string", "bytes", "E", "A", "B", "A.N", "google.protobuf.Timestamp", "google.protobuf.Value")
 	}
@@ -33,7 +33,7 @@ func TestProtobufConflictsAreThoseOfTheDescriptors(t *testing.T) {
 	var got strings.Builder
 	for seed := range uint64(150) {
 		first, second := twins(seed)
-		a, b := parsed(t, schema.Protobuf, first.protobuf(seed%2 == 0)), parsed(t, schema.Protobuf, second.protobuf(seed%2 == 0))
+		a, b := parsed(t, schema.Protobuf, first.messages(seed%2 == 0)), parsed(t, schema.Protobuf, second.messages(seed%2 == 0))
 		fmt.Fprintln(&got, seed, strings.Join(conflicts(a, b), "; "), "|", strings.Join(conflicts(b, a), "; "), "|")
 	}
 	want := strings.Split(string(must(os.ReadFile("testdata/protobuf_conflicts.txt"))), "\n")
