@@ -60,29 +60,23 @@ func (b *batch) addValue(f *leaf, v *Value, path []step, at levels) {
 		*values = slices.Grow(*values, 1)
 		b.memory += (cap(*values) - room) * valueSize
 	}
-	*values = append(*values, v.Value)
-	added := fieldsOf(&(*values)[len(*values)-1])
-	added.repetition, added.definition = uint8(at.repetition), uint8(f.defined)
-	switch b.bytes += 4; {
-	case v.Value.IsNull():
-		added.definition = uint8(at.definition)
-	case v.Kind() == parquet.ByteArray || v.Kind() == parquet.FixedLenByteArray:
-		kept := b.content.Take(int(added.size))
-		b.bytes += copy(kept, v.ByteArray())
-		added.content = unsafe.SliceData(kept)
+	b.bytes += 4
+	if v.Value.IsNull() {
+		*values = append(*values, parquet.Value{}.Level(at.repetition, at.definition, f.index))
+		return
+	}
+	kind := v.Kind()
+	if kind != parquet.ByteArray && kind != parquet.FixedLenByteArray {
+		*values = append(*values, v.Level(at.repetition, f.defined, f.index))
+		return
+	}
+	kept := b.content.Take(len(v.ByteArray()))
+	if b.bytes += copy(kept, v.ByteArray()); kind == parquet.ByteArray {
+		*values = append(*values, parquet.ByteArrayValue(kept).Level(at.repetition, f.defined, f.index))
+	} else {
+		*values = append(*values, parquet.FixedLenByteArrayValue(kept).Level(at.repetition, f.defined, f.index))
 	}
 }
-
-// valueFields are those of a parquet.Value, which a test checks. Its method Level returns a changed copy, and those copies would take a
-// tenth of a table's CPU time. The writer of a column needs no number of a column.
-type valueFields struct {
-	content                *byte
-	size                   uint64
-	_                      int8
-	definition, repetition uint8
-}
-
-func fieldsOf(v *parquet.Value) *valueFields { return (*valueFields)(unsafe.Pointer(v)) }
 
 // reset empties the batch.
 func (b *batch) reset() {

@@ -4,21 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
 )
-
-func TestValueFieldsAreThoseOfTheLibrary(t *testing.T) {
-	ours, theirs := reflect.TypeFor[valueFields](), reflect.TypeFor[parquet.Value]()
-	for i, name := range []string{"ptr", "u64", "kind", "definitionLevel", "repetitionLevel"} {
-		if f, _ := theirs.FieldByName(name); f.Type != ours.Field(i).Type || f.Offset != ours.Field(i).Offset {
-			t.Errorf("parquet.Value has no field %s at %d with the type %v", name, ours.Field(i).Offset, ours.Field(i).Type)
-		}
-	}
-}
 
 // rowByRow is the simple way: it appends what a value has for a leaf to a whole row.
 func rowByRow(out parquet.Row, f *leaf, v *Value, path []step, at levels) parquet.Row {

@@ -37,6 +37,9 @@ func (s *Schema) Message(payload []byte) (protoreflect.MessageDescriptor, []byte
 
 // Doubtful reports whether the two counts name different messages, and the payload fits both.
 func (s *Schema) Doubtful(payload []byte) bool {
+	if count, _ := binary.Varint(payload); count <= 1 { // as in Message
+		return false
+	}
 	m, body, _ := s.named(payload, false) // nil fits nothing
 	other, _, _ := s.named(payload, !s.spelled)
 	return other != m && s.fits(m, body) && s.fits(other, body)

@@ -87,7 +87,9 @@ func (r *Reader) open(p *plan, body []byte, next int32) Message {
 				r.links[c.first], c.last = link{item: it}, c.first
 				continue
 			}
-			r.links, c.last = append(r.links, link{item: it}), at
+			r.links, c.last = append(r.links, link{}), at
+			l := &r.links[at] // building the link first and copying it takes twice as long
+			l.slot, l.wire, l.value = it.slot, it.wire, it.value
 		}
 		if next == 0 {
 			return m
