@@ -83,7 +83,7 @@ func (w *Worker) writeTables(ctx context.Context, t *table.Task, deadline time.T
 	w.appendRecords(ctx, task.in, jobs)
 	task.phase = w.sched.Now()
 	w.eachTable(ctx, jobs, readingTables, (*tableJob).tryToMaintain) // before any promotion, so that no trim waits for one
-	w.eachTable(ctx, jobs, readingTables, (*tableJob).tryToPromote)
+	w.eachTable(ctx, jobs, 1, (*tableJob).tryToPromote)              // it chooses its files by the time that is left
 	results := make([]table.Result, len(jobs))
 	for i, j := range jobs {
 		if results[i] = j.end(); results[i].Fault != "" && ctx.Err() == nil {

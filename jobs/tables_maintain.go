@@ -47,16 +47,25 @@ func (j *tableJob) maintain(ctx context.Context) error {
 	groups, complete := j.toRewrite(files)
 	stop := j.place.ReadAhead(ctx, slices.Concat(groups...))
 	for _, group := range groups {
-		if j.late() {
-			complete = false
-			break
+		late := j.late()
+		if !late {
+			err = j.inTurn(ctx, group, func() error {
+				if late = j.late(); late { // the tables before it may have taken all the time
+					return nil
+				}
+				added, all, err := j.copyRows(ctx, group, c.Schema, columns.NewPromotion(c.Schema, false))
+				c.Add, c.Remove, c.Merged = append(c.Add, added...), append(c.Remove, group...), c.Merged && all
+				return err
+			})
 		}
-		added, all, err := j.rewrite(ctx, group, c.Schema, columns.NewPromotion(c.Schema, false))
 		if err != nil {
 			stop()
 			return err
 		}
-		c.Add, c.Remove, c.Merged = append(c.Add, added...), append(c.Remove, group...), c.Merged && all
+		if late {
+			complete = false
+			break
+		}
 	}
 	stop()
 	for i := range j.partitions {

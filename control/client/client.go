@@ -32,6 +32,7 @@ import (
 
 // Client is a client of one control plane. Its methods may be called concurrently.
 type Client struct {
+	first   firstCall
 	config  Config
 	log     *slog.Logger
 	m       *metrics
@@ -158,6 +159,7 @@ func (c *Client) do(ctx context.Context, method string, r retryPolicy, try call)
 	if begin, ok := ctx.Value(whileCallingKey{}).(func() func()); ok {
 		defer begin()()
 	}
+	defer c.first.begin()()
 	if !r.changes() {
 		return c.doAs(ctx, nil, method, r, try)
 	}

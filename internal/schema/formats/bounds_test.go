@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/protobuf"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/shape"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
@@ -203,6 +205,17 @@ func TestCostlyRecordsAreRefused(t *testing.T) {
 	if _, err := defaults.FromJSON([]byte("{}")); err == nil {
 		t.Error("2^50 defaults were written")
 	}
+}
+
+func TestAValidRecordWithTooManyValuesIsRefusedUnread(t *testing.T) {
+	s, payload := parsed(t, schema.Protobuf, `message M { repeated string s = 1; }`), []byte("\x00"+strings.Repeat("\x0a\x00", 4<<20))
+	allocatesAtMost(t, 1, func() {
+		_, asJSON := s.ToJSON(payload)
+		_, opened := s.Read(new(protobuf.Reader), payload)
+		if fmt.Sprint(asJSON) != bounded.ErrLarge.Error() || !errors.Is(opened, bounded.ErrLarge) {
+			t.Errorf("got %v and %v", asJSON, opened)
+		}
+	})
 }
 
 // The decoder goes through all fields of a oneof whenever one is set.

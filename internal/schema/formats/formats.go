@@ -6,6 +6,7 @@ package formats
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -154,6 +155,9 @@ func (s *Schema) Read(r *protobuf.Reader, payload []byte) (protobuf.Message, err
 		return protobuf.Message{}, fmt.Errorf("a schema of type %s has no messages", s.kind)
 	}
 	m, err := p.Read(r, payload)
+	if errors.Is(err, bounded.ErrLarge) { // the payload is sound, and callers have their own words for that
+		return m, err
+	}
 	return m, bounded.At("", err)
 }
 

@@ -124,6 +124,7 @@ func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(
 // release frees what only large rows need, because a worker has the converters of many tables.
 func (c *Converter) release() {
 	c.values, c.nodes, c.reader = arena.Arena[iceberg.Value]{}, arena.Arena[node]{}, protobuf.Reader{}
+	c.row = filling{number: c.row.number}
 }
 
 // fill converts a row into c.row. s is the schema that its value names, or nil.

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/isthmusdata/isthmus/internal/schema"
+	limits "github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -112,7 +113,9 @@ func (c *Converter) fromProtobuf(s *registered, payload []byte) {
 
 func (c *Converter) readProtobuf(s *registered, payload []byte) (*avroType, *node, error) {
 	m, err := s.protobuf.Read(&c.reader, payload)
-	if err != nil {
+	if errors.Is(err, limits.ErrLarge) {
+		return nil, nil, errTooManyData
+	} else if err != nil {
 		return nil, nil, err
 	}
 	t, indexes := c.types[s].message(m.Descriptor()), schema.IndexesLen(payload)

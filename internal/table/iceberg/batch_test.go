@@ -110,3 +110,28 @@ func TestBatchesGiveTheSameFileAsSingleRows(t *testing.T) {
 		}
 	}
 }
+
+// Such lists compress to almost nothing, so only their buffers can end the file.
+func TestTheBuffersOfLongListsCount(t *testing.T) {
+	const lists, items = 8, 100_000
+	var columns Schema
+	for i := range lists {
+		columns = append(columns, Column{ID: 20 + 2*i, Name: fmt.Sprint("list", i), Type: List, Parts: Schema{{ID: 21 + 2*i, Type: Long}}})
+	}
+	l, err := newLayout(columns)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := newFileWriter(l, 0)
+	w.writer = l.newWriter(&w.body)
+	for i := range lists {
+		r := &Row{Offset: int64(i), Fields: make([]Value, lists)}
+		r.Fields[i].Parts = make([]Value, items)
+		if _, err := w.write(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if held := int64(lists * items * valueSize); w.size() < held {
+		t.Errorf("the file counts as %d bytes, and holds %d", w.size(), held)
+	}
+}

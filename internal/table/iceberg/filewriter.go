@@ -19,6 +19,9 @@ const (
 	batchBytes = 64 << 10
 )
 
+// usualBatchMemory is more than the values of a batch take if its rows are short.
+const usualBatchMemory = 4 << 20
+
 // fileWriter builds one data file in memory.
 type fileWriter struct {
 	file    DataFile
@@ -114,12 +117,12 @@ func (s *columnStats) count(values []parquet.Value, width int) {
 }
 
 // size returns about how much memory the file takes. Like its other buffers, the batch of a file that is being encoded counts only as far
-// as it is filled.
+// as it is filled, unless long lists have grown it. Parquet's writer then keeps as much, until the file ends.
 func (w *fileWriter) size() int64 {
 	if w.writer == nil {
 		return int64(w.waiting.bytes + w.waiting.memory)
 	}
-	return w.writer.Size() + int64(w.waiting.bytes)
+	return w.writer.Size() + int64(w.waiting.bytes+2*max(0, w.waiting.memory-usualBatchMemory))
 }
 
 // finish ends the file, and returns its content. It has no name yet.

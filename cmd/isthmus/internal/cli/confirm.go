@@ -48,7 +48,6 @@ func (o *Operator) ConfirmOnTerminal(yes bool, what string) error {
 	if yes || !o.CanAsk() {
 		return nil
 	}
-	o.Answered()
 	return Confirm(o.Life, o.In(), o.Err, what+ClusterOf(o.Flags()))
 }
 

@@ -31,7 +31,7 @@ func inConsole(cmd *cobra.Command, asJSON bool, args []string, work func(ctx con
 	ctx, cancel := context.WithTimeout(cmd.Context(), Timeout)
 	defer cancel()
 	o := OperatorOf(cmd, asJSON)
-	o.Client, o.Answered = ConsoleClient(ctx), func() {}
+	o.Client = ConsoleClient(ctx)
 	return o.watching(ctx, args, work)
 }
 

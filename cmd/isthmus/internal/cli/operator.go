@@ -38,8 +38,6 @@ type Operator struct {
 	Life    context.Context // of the command, for work that may take longer than Timeout
 	Sees    *Sight          // what Sight returns; nil: not asked yet
 
-	Answered func() // called on the first response, to cancel the note about waiting
-
 	Watcher Watcher // nil for an operator without a connection
 
 	cmd        *cobra.Command
@@ -134,13 +132,12 @@ func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx 
 					giveUp(err)
 				}
 			}()
-			notice := time.AfterFunc(operatorNotice, func() {
+			c.IfFirstCallWaits(operatorNotice, func() {
 				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v (%v if it refuses connections)\n",
 					strings.Join(login.Addresses, ", "), *timeout, min(*timeout, refusedTimeout))
 			})
-			defer notice.Stop()
 			o := OperatorOf(cmd, out.JSON())
-			o.Client, o.Answered = c, func() { notice.Stop() }
+			o.Client = c
 			err = o.watching(ctx, args, work)
 			if cause := context.Cause(ctx); err != nil && errors.Is(cause, ErrRefused) {
 				return cause

@@ -33,7 +33,7 @@ func ShowProgress(cmd *cobra.Command, doing string) (stop func()) {
 		cmd.SetOut(line.Writer(out))
 	}
 	if IsTerminal(in) {
-		cmd.SetIn(line.Reader(in))
+		cmd.SetIn(progress.Reader(ctx, in))
 	}
 	return func() { progress.Stop(ctx) }
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,6 @@ func (o *Operator) ForEach(ctx context.Context, names []string, alone func(name 
 	results, rest := []error{work(ctx, o, names[0])}, names[1:]
 	var err error
 	if results[0] == nil && len(rest) > 0 {
-		o.Answered()
 		job := bulk.Job{Items: len(rest), Doing: o.cmd.CommandPath()}
 		if alone != nil {
 			job.Waits = func(i int) bool { return alone(rest[i]) || alone(names[i]) }
@@ -69,17 +69,12 @@ func (o *Operator) ForEach(ctx context.Context, names []string, alone func(name 
 // Outcome turns what a job has returned into an error that says which names have failed, and which were not tried. All others are done.
 func Outcome(names []string, results []error, err error) error {
 	var failed []string
-	var faults []error
 	for i, why := range results {
 		if why != nil {
-			if failed = append(failed, names[i]); len(faults) < MaxNotes && !slices.ContainsFunc(faults, func(e error) bool { return e.Error() == why.Error() }) {
-				faults = append(faults, why)
-			}
+			failed = append(failed, names[i])
 		}
 	}
-	if len(faults) > 0 {
-		err = errors.Join(faults...)
-	}
+	err = cmp.Or(Faults(results), err)
 	if len(failed) > 0 && len(results) > 1 {
 		err = fmt.Errorf("%w\n%d of %d are done; failed: %s", err, len(results)-len(failed), len(names), strings.Join(failed, ", "))
 	}
@@ -87,6 +82,17 @@ func Outcome(names []string, results []error, err error) error {
 		err = fmt.Errorf("%w; not tried: %s", err, strings.Join(left, ", "))
 	}
 	return err
+}
+
+// Faults joins the first few different errors of a job.
+func Faults(results []error) error {
+	var faults []error
+	for _, why := range results {
+		if why != nil && len(faults) < MaxNotes && !slices.ContainsFunc(faults, func(e error) bool { return e.Error() == why.Error() }) {
+			faults = append(faults, why)
+		}
+	}
+	return errors.Join(faults...)
 }
 
 // RunJob runs a job whose items print. Each gets an operator whose Life is the item's context, and whose output appears after that of all

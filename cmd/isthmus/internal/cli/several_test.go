@@ -16,7 +16,7 @@ import (
 )
 
 func operatorWritingTo(t *testing.T, both *strings.Builder) *Operator {
-	return &Operator{Out: both, Err: both, Life: t.Context(), Answered: func() {}, cmd: &cobra.Command{}}
+	return &Operator{Out: both, Err: both, Life: t.Context(), cmd: &cobra.Command{}}
 }
 
 func TestForEachPrintsInOrderAndAccountsForEveryName(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 )
 
 // IsTerminal reports whether a reader or a writer is a terminal.
@@ -36,7 +38,7 @@ func AnswerOnTerminal(cmd *cobra.Command) {
 		return
 	}
 	if terminal, err := os.Open("/dev/tty"); err == nil {
-		cmd.SetIn(terminal) // open until the process ends, like standard input
+		cmd.SetIn(progress.Reader(cmd.Context(), terminal)) // open until the process ends, like standard input
 	}
 }
 

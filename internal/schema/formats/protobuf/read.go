@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 )
 
 // Reader gives the fields of records as Protobuf's libraries decode them: the last value of a field or oneof counts, the parts of a message
@@ -43,7 +45,7 @@ type Value struct {
 	link
 }
 
-// Read checks a payload, and opens its message.
+// Read checks a payload, and opens its message. It fails with bounded.ErrLarge if that has too many values.
 func (s *Schema) Read(r *Reader, payload []byte) (Message, error) {
 	return s.read(r, payload, new(walker))
 }
@@ -56,6 +58,9 @@ func (s *Schema) read(r *Reader, payload []byte, w *walker) (Message, error) {
 	p := s.planOf(d)
 	if err := w.message(p, body, 0); err != nil {
 		return Message{}, err
+	}
+	if w.values > bounded.MaxValues { // each takes a link, and may have only two bytes
+		return Message{}, bounded.ErrLarge
 	}
 	return r.begin(p, body), nil
 }

@@ -21,7 +21,6 @@ import (
 
 // carryOut does all tasks, whichever of them fail. It takes away before it gives.
 func (k *Keeper) carryOut(c *cluster, todo []task) error {
-	k.o.Answered()
 	k.Flags.KnowShares(c.Shares)
 	defer k.Flags.KnowShares(nil)
 	var faults []error

@@ -24,12 +24,12 @@ type Cluster struct {
 	topics  map[string]topic.Topic
 	mirrors map[string]*mirrorpb.Status
 	formats *formats
+	tables  *map[string]bool // the topics that have one. It is read when it is first needed
 }
 
 // Look reads what a plan for mirrors needs, and further parts.
 func Look(ctx context.Context, o *cli.Operator, further ...reading.Part) (*Cluster, error) {
 	r, err := reading.Of(ctx, o.Client, reading.Mirrors)
-	o.Answered()
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func From(ctx context.Context, r reading.Cluster, further ...reading.Part) (*Clu
 		return nil, err
 	}
 	c := &Cluster{Cluster: r, shareOf: map[string]string{}, topics: map[string]topic.Topic{}, mirrors: map[string]*mirrorpb.Status{}}
-	c.formats = &formats{of: map[string]written{}, misfits: map[[2]string]string{}}
+	c.formats, c.tables = newFormats(), new(map[string]bool)
 	c.Rights.Admin = c.Rights.Admin || c.Open
 	for _, s := range r.Mirrors.GetMirrors() {
 		c.mirrors[s.GetTopic()] = s
@@ -70,6 +70,21 @@ func (c *Cluster) Runs(group, role string) bool {
 func (c *Cluster) Topic(name string) (topic.Topic, bool) {
 	t, found := c.topics[name]
 	return t, found
+}
+
+// HasTable reports whether a topic had a table when the cluster was read.
+func (c *Cluster) HasTable(ctx context.Context, o *cli.Operator, name string) (bool, error) {
+	if *c.tables == nil {
+		all, err := o.Client.Tables(ctx)
+		if err != nil {
+			return false, err
+		}
+		*c.tables = map[string]bool{}
+		for _, t := range all {
+			(*c.tables)[t.Topic] = true
+		}
+	}
+	return (*c.tables)[name], nil
 }
 
 // Mirror returns the mirror with a name, without its partitions, or nil.

@@ -44,7 +44,7 @@ func Find(ctx context.Context, o *cli.Operator, name string) (*mirrorpb.Status, 
 // Select returns the mirrors with some names or patterns. Each must find one.
 func Select(ctx context.Context, o *cli.Operator, names []string) (chosen []*mirrorpb.Status, err error) {
 	listed, err := o.Client.ListMirrors(ctx, "")
-	if o.Answered(); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for _, name := range splitNames(names) {

@@ -20,7 +20,7 @@ func SelectFrom(ctx context.Context, o *cli.Operator, from []string) (chosen []*
 		return nil, usage.Error{Err: err}
 	}
 	listed, err := o.Client.ListMirrors(ctx, "")
-	if o.Answered(); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for kafka, patterns := range sources {

@@ -42,21 +42,41 @@ type formats struct {
 	of      map[string]written
 	misfits map[[2]string]string // by source and paths: why a filter can read none of them; empty: it can
 
+	lastPaths  string // that were tried
+	triedAhead bool
+
+	forFormats, forPaths budget
+	questions            chan struct{} // has a value for each that agents have yet to answer
+}
+
+func newFormats() *formats {
+	return &formats{of: map[string]written{}, misfits: map[[2]string]string{}, questions: make(chan struct{}, TrialsAtOnce)}
+}
+
+// ask has a group's agents look at a source. The leader would turn a crowd of questions away, and no format would be checked.
+func (f *formats) ask(ctx context.Context, o *cli.Operator, group string, q *mirrorpb.Question) (*mirrorpb.Answer, error) {
+	bulk.Aside(ctx, func() { f.questions <- struct{}{} })
+	defer func() { <-f.questions }()
+	return o.Client.AskSource(ctx, group, q)
+}
+
+// budget is formatTime for one kind of read. Reads that overlap count once.
+type budget struct {
 	readers int
 	since   time.Time // when the present readers began
 	spent   time.Duration
 }
 
-// within limits a read to what is left of formatTime. Reads that overlap count once.
-func (f *formats) within(ctx context.Context) (_ context.Context, done func()) {
-	if f.readers++; f.readers == 1 {
-		f.since = time.Now()
+// within limits a read to what is left.
+func (b *budget) within(ctx context.Context) (_ context.Context, done func()) {
+	if b.readers++; b.readers == 1 {
+		b.since = time.Now()
 	}
-	ctx, cancel := context.WithDeadline(ctx, f.since.Add(formatTime-f.spent))
+	ctx, cancel := context.WithDeadline(ctx, b.since.Add(formatTime-b.spent))
 	return ctx, func() {
 		cancel()
-		if f.readers--; f.readers == 0 {
-			f.spent += time.Since(f.since)
+		if b.readers--; b.readers == 0 {
+			b.spent += time.Since(b.since)
 		}
 	}
 }
@@ -112,7 +132,7 @@ func (c *Cluster) written(ctx context.Context, o *cli.Operator, x *FilterFlags, 
 func (c *Cluster) writtenAtKafka(ctx context.Context, o *cli.Operator, m planned) (written, error) {
 	seen, group := m.GetSeen(), m.GetSettings().GetGroup()
 	if !hasFormats(seen) && c.Rights.ActsFor(group) {
-		again, err := o.Client.AskSource(ctx, group, &mirrorpb.Question{Kafka: m.GetKafka(), Topics: []string{m.GetSource()}, Formats: true})
+		again, err := c.formats.ask(ctx, o, group, &mirrorpb.Question{Kafka: m.GetKafka(), Topics: []string{m.GetSource()}, Formats: true})
 		if err != nil {
 			return written{}, fmt.Errorf("look at the records of %s: %w", m.source(), err)
 		}
@@ -178,7 +198,7 @@ func hasRecords(ctx context.Context, o *cli.Operator, t topic.Topic) (bool, erro
 
 // readFormats reads a topic of this cluster at the command's brokers, or else has an agent read it. It returns nil if neither can.
 func (c *Cluster) readFormats(ctx context.Context, o *cli.Operator, x *FilterFlags, m planned) (found *mirrorpb.Formats) {
-	ctx, done := c.formats.within(ctx)
+	ctx, done := c.formats.forFormats.within(ctx)
 	defer done()
 	var err error
 	t, group := c.topics[m.GetSource()], m.GetSettings().GetGroup()
@@ -188,7 +208,7 @@ func (c *Cluster) readFormats(ctx context.Context, o *cli.Operator, x *FilterFla
 	}
 	_, granted := c.Reach.Longest(client.AccessGrant{Group: group, Access: grants.Fetch, Share: t.Share, Topic: t.Name})
 	if found == nil && granted && c.Rights.ActsFor(group) && c.Runs(group, controlpb.RoleMirror) {
-		a, askErr := o.Client.AskSource(ctx, group, &mirrorpb.Question{Topics: []string{t.Name}, Formats: true})
+		a, askErr := c.formats.ask(ctx, o, group, &mirrorpb.Question{Topics: []string{t.Name}, Formats: true})
 		if err = errors.Join(err, askErr); len(a.GetTopics()) == 1 {
 			found = a.GetTopics()[0].GetFormats()
 		}

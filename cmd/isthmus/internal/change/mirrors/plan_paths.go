@@ -35,10 +35,15 @@ func (p *Plan) checkPaths(ctx context.Context, o *cli.Operator, c *Cluster, x *F
 		}
 		return nil
 	}
-	if _, known := c.formats.misfits[keyOf(m)]; !known {
-		if err := p.forSources(ctx, c, m, try); err != nil {
-			return err
-		}
+	// Paths that come twice in a row are probably those of all mirrors. If each has its own, trying them on all sources would use up the time.
+	var err error
+	if f := c.formats; f.lastPaths == paths.String() && !f.triedAhead {
+		f.triedAhead, err = true, p.forSources(ctx, c, m, try)
+	} else {
+		f.lastPaths, err = paths.String(), try(ctx, m)
+	}
+	if err != nil {
+		return err
 	}
 	if why := c.formats.misfits[keyOf(m)]; why != "" {
 		return fmt.Errorf("the filter could read none of the newest records of %s: %s", m.source(), printable.Line(why))
@@ -48,7 +53,7 @@ func (p *Plan) checkPaths(ctx context.Context, o *cli.Operator, c *Cluster, x *F
 
 // misfit returns why a trial can read no record, if that is so.
 func (c *Cluster) misfit(ctx context.Context, o *cli.Operator, trial records.Trial) string {
-	ctx, done := c.formats.within(ctx)
+	ctx, done := c.formats.forPaths.within(ctx)
 	defer done()
 	var tried records.Tried
 	var err error

@@ -32,7 +32,6 @@ func Await(o *cli.Operator, timeout time.Duration, try func(context.Context) (wa
 }
 
 func await(o *cli.Operator, timeout time.Duration, tell func(string), try func(context.Context) (waitsFor string, err error)) error {
-	o.Answered()
 	began, task := time.Now(), progress.Begin(o.Life, "waiting")
 	defer task.End()
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {

@@ -41,7 +41,7 @@ func (p *Plan) planTables(ctx context.Context) error {
 		case p.wish.Declared && w.source == "", !exists && !isMirror && !slices.Contains(p.newTopics, w.Topic):
 			continue
 		case exists:
-			has, err := p.hasTable(ctx, w.Topic)
+			has, err := p.was.HasTable(ctx, p.O, w.Topic)
 			if err != nil {
 				return err
 			} else if has {
@@ -66,19 +66,4 @@ func (p *Plan) createTable(name string, settings *table.Settings) {
 		}
 		return p.O.Client.CreateTable(ctx, name, &table.Settings{Format: format, Freshness: table.DefaultFreshness})
 	})
-}
-
-// hasTable reports whether a topic has a table now.
-func (p *Plan) hasTable(ctx context.Context, name string) (bool, error) {
-	if p.tables == nil {
-		all, err := p.O.Client.Tables(ctx)
-		if err != nil {
-			return false, err
-		}
-		p.tables = map[string]bool{}
-		for _, t := range all {
-			p.tables[t.Topic] = true
-		}
-	}
-	return p.tables[name], nil
 }

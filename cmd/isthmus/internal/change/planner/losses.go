@@ -37,7 +37,7 @@ func (p *Plan) warnOfLosses(ctx context.Context) error {
 		if p.warn("This deletes the topic %s with its %s", l.Topic, counts[i]); !known[i] || !l.staysOpen {
 			continue
 		}
-		hasTable, err := p.hasTable(ctx, l.Topic)
+		hasTable, err := p.was.HasTable(ctx, p.O, l.Topic)
 		if err != nil {
 			return err
 		}

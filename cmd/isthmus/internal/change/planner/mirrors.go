@@ -55,7 +55,8 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 			continue
 		}
 		order.Sources = append(order.Sources, t.Grant.Topic)
-		if exists := p.was.Mirror(t.Grant.Topic+"-"+share) != nil; exists == has && (t.Copy.Filter == c.Filter || proto.Equal(t.Copy.Filter, c.Filter)) {
+		other, _ := MirrorFor(t.Grant, share)
+		if exists := p.was.Mirror(other) != nil; exists == has && (t.Copy.Filter == c.Filter || proto.Equal(t.Copy.Filter, c.Filter)) {
 			order.Alike = append(order.Alike, t.Grant.Topic)
 		}
 	}
@@ -244,7 +245,7 @@ func (p *Plan) planChange(ctx context.Context, m mirrortext.Mirror, change *cont
 	refilters := !proto.Equal(was, next)
 	p.noteFilter(m.Source, m.Filter, next)
 	// Until a partner has joined, "from now on" is the same as from the start. An interrupted plan may have made the mirror before its invitation.
-	hasTable, err := p.hasTable(ctx, m.Topic) // which it can query without joining
+	hasTable, err := p.was.HasTable(ctx, p.O, m.Topic) // which it can query without joining
 	if err != nil {
 		return err
 	}

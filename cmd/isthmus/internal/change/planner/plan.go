@@ -57,8 +57,7 @@ type Plan struct {
 	changed []string         // names of the grants and mirrors that the steps change
 
 	newTopics, newTables []string
-	tables               map[string]bool // the topics that have one now; nil: not read yet
-	losses               []loss          // that are yet to be counted
+	losses               []loss // that are yet to be counted
 
 	invitation *invitation
 	roleFacts  map[string]client.BucketRoleFacts // by group

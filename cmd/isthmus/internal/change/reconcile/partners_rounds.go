@@ -1,12 +1,14 @@
 package reconcile
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/planner"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reading"
@@ -35,26 +37,31 @@ func (p *Plan) applyPartners(o *cli.Operator, t *tally) error {
 		left = append(left, &attempt{Partner: x})
 	}
 	var faults []error
+	most := bulk.AtOnce
 	for now := reading.New(o.Client); len(left) > 0; {
-		round, err := p.planRound(o, &now, left)
-		if err == nil {
-			_, err = o.RunJob(bulk.Job{Items: len(round)}, func(o *cli.Operator, i int) error {
-				a := round[i]
-				if a.o = *o; a.err == nil {
-					a.err = p.applyPartner(&a.o, a.plan, a.Partner, t)
-				} else {
-					t.note(a.step(), a.err)
-				}
-				return nil
-			})
-			for _, a := range round {
-				if a.err != nil {
-					faults = append(faults, fmt.Errorf("partner %s: %w", a.wish.Group, a.err))
-				}
-			}
-		}
+		round, err := p.planRound(o, &now, left[:min(len(left), most)])
 		if err != nil {
 			return errors.Join(append(faults, err)...)
+		}
+		if len(round) > 1 && !now.Rights.Admin && askAbout(o.Life, o, stepsOf(round)) != nil {
+			round, most = round[:1], 1 // each plan fits an owner's budget, but together they would run out of it halfway
+		}
+		lost, _ := o.RunJob(bulk.Job{Items: len(round)}, func(o *cli.Operator, i int) error { // it fails only if output is lost, or after an interrupt
+			a := round[i]
+			if a.o = *o; a.err == nil {
+				a.err = p.applyPartner(&a.o, a.plan, a.Partner, t)
+			} else {
+				t.note(a.step(), a.err)
+			}
+			return nil
+		})
+		for i, a := range round[:len(lost)] {
+			if err := errors.Join(a.err, lost[i]); err != nil {
+				faults = append(faults, fmt.Errorf("partner %s: %w", a.wish.Group, err))
+			}
+		}
+		if len(lost) < len(round) {
+			return errors.Join(append(faults, context.Cause(o.Life))...)
 		}
 		left = left[len(round):]
 	}
@@ -70,7 +77,6 @@ func (p *Plan) planRound(o *cli.Operator, now *reading.Cluster, left []*attempt)
 		return left[:1], o.Life.Err()
 	}
 	*now = v.Cluster
-	left = left[:min(len(left), bulk.AtOnce)]
 	taken := claims{}
 	for n := 0; n < len(left); {
 		some := left[n:min(len(left), 2*n+1)] // so at most half of the plans are in vain
@@ -91,6 +97,13 @@ func (p *Plan) planRound(o *cli.Operator, now *reading.Cluster, left []*attempt)
 		}
 	}
 	return left, nil
+}
+
+func stepsOf(round []*attempt) (all []setup.Step) {
+	for _, a := range round {
+		all = append(all, a.plan.Steps()...)
+	}
+	return all
 }
 
 func (a *attempt) isAsSketched() bool { return a.err == nil && slices.Equal(a.plan.Texts(), a.Steps) }

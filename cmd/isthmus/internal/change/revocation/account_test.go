@@ -48,7 +48,7 @@ func TestRevokeLeavesTheRolesOfAnotherAccount(t *testing.T) {
 		var notes strings.Builder
 		var plane revoked
 		r := Revocation{Group: "ana", Role: "fetch", Roles: []string{"arn:aws:iam::111111111111:role/ana"}, Name: cloudsetup.RevokedPolicy, Deny: policy.DenyAll()}
-		err := r.Apply(t.Context(), &cli.Operator{Life: t.Context(), Err: &notes, Answered: func() {}}, &plane, nil, server.URL)
+		err := r.Apply(t.Context(), &cli.Operator{Life: t.Context(), Err: &notes}, &plane, nil, server.URL)
 		if plane.group != "ana" {
 			t.Errorf("as %q: the group keeps its grants", c.account)
 		}

@@ -85,7 +85,6 @@ func (r *Revocation) Apply(ctx context.Context, o *cli.Operator, plane revoker, 
 	if err != nil {
 		return errors.Join(atPlane, err)
 	}
-	o.Answered()
 	var account string
 	var unknown error
 	if len(r.Roles)+len(unnamed) > 0 {

@@ -169,7 +169,7 @@ func TestABrokenAWSProfileLeavesTheGroupNoGrants(t *testing.T) {
 	t.Setenv("AWS_PROFILE", "misspelt")
 	var plane revoked
 	r := Revocation{Group: "ana"}
-	if err := r.Apply(t.Context(), &cli.Operator{Life: t.Context(), Answered: func() {}}, &plane, nil, ""); err == nil || plane.group != "ana" {
+	if err := r.Apply(t.Context(), &cli.Operator{Life: t.Context()}, &plane, nil, ""); err == nil || plane.group != "ana" {
 		t.Errorf("revoked %q: %v", plane.group, err)
 	}
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -84,7 +85,7 @@ func runTogether(o *cli.Operator, steps []Step) (made int, _ error) {
 				steps[i].Part.Done()
 			}
 		}
-		return made, err
+		return made, cmp.Or(cli.Faults(results), err)
 	}
 	if around := steps[0].Part.Batch.Around; around != nil {
 		return around(run)

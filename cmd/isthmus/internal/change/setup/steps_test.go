@@ -80,3 +80,19 @@ func TestALongBatchChecksAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestEachFailureOfABatchIsReported(t *testing.T) {
+	var steps []Step
+	b := &Batch{}
+	for _, name := range []string{"a", "b", "a"} {
+		steps = append(steps, Step{Part: &Part{Batch: b, Run: func(ctx context.Context) error {
+			bulk.Pause(ctx, time.Second)
+			return errors.New("accept " + name)
+		}}})
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if err := Run(&cli.Operator{Life: t.Context()}, steps); fmt.Sprint(err) != "accept a\naccept b" {
+			t.Errorf("got %q", err)
+		}
+	})
+}

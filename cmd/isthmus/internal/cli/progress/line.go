@@ -129,7 +129,12 @@ func (w writer) Write(p []byte) (int, error) {
 }
 
 // Reader returns a reader of the same terminal, which hides the line while a person types.
-func (l *Line) Reader(from io.Reader) io.Reader { return reader{l, from} }
+func Reader(ctx context.Context, from io.Reader) io.Reader {
+	if l, _ := ctx.Value(lineKey{}).(*Line); l != nil {
+		return reader{l, from}
+	}
+	return from
+}
 
 type reader struct {
 	line *Line

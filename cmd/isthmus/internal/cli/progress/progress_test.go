@@ -27,20 +27,20 @@ func TestLine(t *testing.T) {
 	const tick = refresh + time.Millisecond
 	for name, c := range map[string]struct {
 		width int
-		work  func(ctx context.Context, l *Line, out io.Writer)
+		work  func(ctx context.Context, out io.Writer)
 		want  string // | erases the line
 	}{
-		"short work is silent": {80, func(ctx context.Context, _ *Line, _ io.Writer) {
+		"short work is silent": {80, func(ctx context.Context, _ io.Writer) {
 			Begin(ctx, "a")
 			time.Sleep(after - time.Millisecond)
 		}, ""},
-		"long work is shown, and nothing stays": {80, func(ctx context.Context, _ *Line, _ io.Writer) {
+		"long work is shown, and nothing stays": {80, func(ctx context.Context, _ io.Writer) {
 			task := Begin(ctx, "a")
 			time.Sleep(after + tick)
 			task.Set("%d of 2", 1)
 			time.Sleep(time.Second)
 		}, "|[2s] a|[2s] 1 of 2|[3s] 1 of 2|"},
-		"the newest task is shown until it ends": {80, func(ctx context.Context, _ *Line, _ io.Writer) {
+		"the newest task is shown until it ends": {80, func(ctx context.Context, _ io.Writer) {
 			Begin(ctx, "outer")
 			inner := Watch(ctx, func() string { return "inner" })
 			time.Sleep(after + tick)
@@ -50,35 +50,35 @@ func TestLine(t *testing.T) {
 			Begin(ctx, "")
 			time.Sleep(time.Minute)
 		}, "|[2s] inner|[2s] outer|"},
-		"output removes the line": {80, func(ctx context.Context, _ *Line, out io.Writer) {
+		"output removes the line": {80, func(ctx context.Context, out io.Writer) {
 			Begin(ctx, "a")
 			time.Sleep(after + tick)
 			fmt.Fprintln(out, "result")
 			time.Sleep(2 * tick)
 		}, "|[2s] a|result\n|[2s] a|"},
-		"steady output needs none": {80, func(ctx context.Context, _ *Line, out io.Writer) {
+		"steady output needs none": {80, func(ctx context.Context, out io.Writer) {
 			Begin(ctx, "a")
 			for range 20 {
 				fmt.Fprintln(out)
 				time.Sleep(refresh - time.Millisecond)
 			}
 		}, strings.Repeat("\n", 20)},
-		"a question stays, and the time begins again with its answer": {80, func(ctx context.Context, l *Line, out io.Writer) {
+		"a question stays, and the time begins again with its answer": {80, func(ctx context.Context, out io.Writer) {
 			Begin(ctx, "a")
 			fmt.Fprint(out, "sure? ")
 			time.Sleep(time.Minute)
-			answer(l, time.Minute-time.Millisecond)
+			answer(ctx, time.Minute-time.Millisecond)
 			time.Sleep(after + tick)
 		}, "sure? |[2s] a|"},
-		"typing without a question stays": {80, func(ctx context.Context, l *Line, _ io.Writer) {
+		"typing without a question stays": {80, func(ctx context.Context, _ io.Writer) {
 			Begin(ctx, "a")
-			answer(l, time.Minute)
+			answer(ctx, time.Minute)
 		}, ""},
-		"names can't control the terminal or wrap the line": {20, func(ctx context.Context, _ *Line, _ io.Writer) {
+		"names can't control the terminal or wrap the line": {20, func(ctx context.Context, _ io.Writer) {
 			Begin(ctx, "\x1b\n日本語日本語")
 			time.Sleep(after + tick)
 		}, `|[2s] \x1b\n日本語日|`},
-		"a job in the background is silent": {0, func(ctx context.Context, _ *Line, _ io.Writer) {
+		"a job in the background is silent": {0, func(ctx context.Context, _ io.Writer) {
 			Begin(ctx, "a")
 			time.Sleep(time.Minute)
 		}, ""},
@@ -87,7 +87,7 @@ func TestLine(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s screen
 				ctx, l := Start(t.Context(), &s, func() int { return c.width })
-				c.work(ctx, l, l.Writer(&s))
+				c.work(ctx, l.Writer(&s))
 				Stop(ctx)
 				time.Sleep(time.Minute)
 				Stop(ctx)
@@ -99,10 +99,10 @@ func TestLine(t *testing.T) {
 	}
 }
 
-func answer(l *Line, thinking time.Duration) {
+func answer(ctx context.Context, thinking time.Duration) {
 	in, typed := io.Pipe()
 	time.AfterFunc(thinking, func() { fmt.Fprintln(typed, "y") })
-	if _, err := l.Reader(in).Read(make([]byte, 2)); err != nil {
+	if _, err := Reader(ctx, in).Read(make([]byte, 2)); err != nil {
 		panic(err)
 	}
 }
@@ -120,7 +120,7 @@ func TestWaitingTellsEachReasonOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told strings.Builder
 		w := Waiting{To: &told}
-		for _, reason := range []string{"early", "early", "a", "too soon", "a", "a", "b\n"} {
+		for _, reason := range []string{"early", "early", "a", "too soon", "a", "a", "b\n", "a", "a", "a"} {
 			w.Tell(reason)
 			time.Sleep(time.Second)
 		}

@@ -3,6 +3,7 @@ package progress
 import (
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,7 +16,7 @@ type Waiting struct {
 	To io.Writer
 
 	mu   sync.Mutex
-	told string
+	told []string
 	next time.Time
 }
 
@@ -25,8 +26,8 @@ func (w *Waiting) Tell(reason string) {
 	defer w.mu.Unlock()
 	if now := time.Now(); w.next.IsZero() {
 		w.next = now.Add(after)
-	} else if reason != w.told && !now.Before(w.next) {
-		w.told, w.next = reason, now.Add(after)
+	} else if !slices.Contains(w.told, reason) && !now.Before(w.next) {
+		w.told, w.next = append(w.told, reason), now.Add(after)
 		fmt.Fprintln(w.To, printable.Line(reason))
 	}
 }

@@ -49,7 +49,7 @@ It needs admin.`,
 			return usage.Error{Err: errors.New("--max-lag must be 0 or at least 1s, and doesn't go with --stop")}
 		}
 		listed, err := o.Client.ListMirrors(ctx, "")
-		if o.Answered(); err != nil {
+		if err != nil {
 			return err
 		}
 		// The control plane's first check would name a right that isn't enough.

@@ -45,7 +45,6 @@ It needs the right admin, or own for the share of each topic. The cluster stores
 		if err != nil {
 			return notErased(o, err)
 		}
-		o.Answered() // the values may come from a slow pipe
 		e := &erasure.Erasure{Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Waiting: &progress.Waiting{To: o.Err}, Topics: topics, Now: f.now}
 		if err := f.choose(cmd, e); err != nil {
 			return cli.UsageError(err)

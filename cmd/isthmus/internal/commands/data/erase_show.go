@@ -55,7 +55,6 @@ The state is running, done or incomplete. done means that the bytes are deleted 
 		if err != nil {
 			return err
 		}
-		o.Answered()
 		r, waited := awaitErasure(o, erasuretext.Of(got), wait)
 		if err := errors.Join(printReceipt(o, r), waited); err != nil {
 			return err

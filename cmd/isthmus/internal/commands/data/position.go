@@ -62,7 +62,6 @@ func (g *target) offsets(o *cli.Operator, name string) ([]topic.Offset, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Answered() // a search may take long, and the control plane is not to blame
 	ends := make([]topic.Offset, len(states))
 	for i, p := range states {
 		ends[i] = p.LogEnd

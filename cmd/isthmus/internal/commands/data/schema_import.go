@@ -45,7 +45,6 @@ With --promote, clients can then register schemas for these topics at the agents
 		if err := i.findTopics(ctx); err != nil {
 			return err
 		}
-		o.Answered()
 		if err := i.alterAll(&controlpb.AlterTopicSchemasRequest{Import: true}); err != nil {
 			return err
 		}

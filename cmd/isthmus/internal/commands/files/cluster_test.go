@@ -29,6 +29,7 @@ import (
 
 // cluster is a control plane without agents, and a person who runs commands there.
 type cluster struct {
+	unwritable string // standard output refuses a write with this text
 	*testing.T
 	control *local.Cluster
 	ca      *testca.Pair
@@ -103,10 +104,22 @@ func (c *cluster) execute(line string, commands ...*cobra.Command) (stdout, all 
 	root.AddCommand(commands...)
 	root.SetArgs(slices.Concat(strings.Fields(line), c.login, []string{"--control=" + c.control.ControlAddress()}))
 	root.SetIn(strings.NewReader(cmp.Or(c.stdin, "{}")))
-	root.SetOut(&out)
+	root.SetOut(fullDisk{&out, c.unwritable})
 	root.SetErr(&lockedWriter{to: &notes})
 	err = root.ExecuteContext(c.Context())
 	return out.String(), fmt.Sprint(&out, &notes, err), err
+}
+
+type fullDisk struct {
+	to io.Writer
+	at string // empty: never
+}
+
+func (w fullDisk) Write(p []byte) (int, error) {
+	if w.at != "" && strings.Contains(string(p), w.at) {
+		return 0, errors.New("the disk is full")
+	}
+	return w.to.Write(p)
 }
 
 // lockedWriter is for standard error, to which a timer may write.

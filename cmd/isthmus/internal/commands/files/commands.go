@@ -16,7 +16,6 @@ func Commands() []*cobra.Command { return []*cobra.Command{newExport(), newDiff(
 // has a limit of its own.
 func reach(ctx context.Context, o *cli.Operator) (context.Context, error) {
 	_, err := o.Client.Rights(ctx)
-	o.Answered()
 	return o.Life, err
 }
 

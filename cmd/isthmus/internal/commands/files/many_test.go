@@ -147,3 +147,17 @@ func TestAnExportVouchesOnlyForItsOwnHistory(t *testing.T) {
 		t.Errorf("the export\n%s\ngives\n%s", exported, empty.says("export"))
 	}
 }
+
+func TestLostOutputStopsNoOtherPartner(t *testing.T) {
+	t.Parallel()
+	c := startShop(t)
+	file := c.with(numbered(70, "{name: p#, account: '444444444#', until: 2099-01-01, topics: [{name: orders}]}"))
+	c.unwritable = "The invitation code for p001"
+	_, all, err := c.execute("apply"+file, Commands()...)
+	// The write is held back, and so can fail afterwards, only if p000 is still at work.
+	if !strings.Contains(all, "The invitation code for p069") || (err != nil && !strings.Contains(err.Error(), "partner p001")) {
+		t.Errorf("%v after\n%s", err, all)
+	}
+	c.unwritable = ""
+	c.says("apply"+file, "nothing to change")
+}

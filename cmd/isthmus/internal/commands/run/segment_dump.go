@@ -24,7 +24,6 @@ That needs admin, and the audit records it. Without the secret, dump prints only
 			"  isthmus segment dump 's3://b/main/data/orders/prod/3f/1-2...?region=eu-west-1'",
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		o.Answered() // the object may take longer, and a plain one needs no control plane
 		return withObject(o.Life, args[0], func(r io.ReaderAt, size int64) error {
 			f, err := segment.ReadFooter(r, size)
 			var plain []byte

@@ -91,7 +91,6 @@ func findUnreadable(ctx context.Context, o *cli.Operator, share string, f *skipF
 	if err != nil {
 		return found, err
 	}
-	o.Answered()
 	ctx, cancel := context.WithTimeout(o.Life, cli.TransferTimeout)
 	defer cancel()
 	chosen := func(e *client.Entry) bool { return f.group == "" || e.Object.Group == f.group }

@@ -202,15 +202,14 @@ An account that has joined keeps its access, and so does a guest. isthmus revoke
 		return o.Print(map[string]string{"name": i.Name}, "", [][]any{{"deleted invitation " + i.Name}})
 	}
 	return cli.AsOperatorForAll(cmd, func(ctx context.Context, o *cli.Operator, names []string) error {
-		var related map[string]bool
+		alone := func(string) bool { return true }
 		if len(names) > 2 { // the first goes alone anyway
-			c, err := reading.Of(ctx, o.Client, reading.Reach, reading.Invitations)
-			if err != nil {
-				return err
+			if c, err := reading.Of(ctx, o.Client, reading.Reach, reading.Invitations); err == nil { // the codes must stop working in any case
+				related := relatedInvitations(c, names)
+				alone = func(name string) bool { return related[name] }
 			}
-			related = relatedInvitations(c, names)
 		}
-		return o.ForEach(ctx, names, func(name string) bool { return related[name] }, one)
+		return o.ForEach(ctx, names, alone, one)
 	})
 }
 

@@ -136,7 +136,6 @@ func eachEvent(o *cli.Operator, q client.AuditSearch, most int, f func(client.Au
 		if err != nil {
 			return err
 		}
-		o.Answered()
 		for _, e := range events {
 			if err := f(e); err != nil {
 				return err

@@ -46,7 +46,6 @@ To serve the console to people with single sign-on, see isthmus control --consol
 		if err != nil {
 			return err
 		}
-		o.Answered()
 		progress.Stop(ctx)
 		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 		if err != nil {

@@ -50,7 +50,6 @@ topics, consumer groups or such producers, and the same key again shows all.`,
 		if err != nil {
 			return err
 		}
-		o.Answered()
 		if o.JSON {
 			return o.Print(r.Moves(), "", nil)
 		}
