@@ -244,16 +244,18 @@ nfs: ## buckets in folders on an NFS server, in a virtual machine. Installs qemu
 
 ### Measurements
 
-bench: build ## compare isthmus with Apache Kafka, in about 90 minutes on an idle machine. Writes bench/results and docs/evidence/benchmarks.md. RUN=pattern runs some cases
+bench: build ## compare isthmus with Apache Kafka, in about 100 minutes on an idle machine. Writes bench/results and docs/evidence/benchmarks.md. RUN=pattern runs some cases
 	scripts/kafka.sh install
 	scripts/clients/java.sh
 	scripts/clients/confluent-kafka.sh
+	scripts/apt.sh kcat
 	go run ./bench run --profiles .cache/profiles --page docs/evidence/benchmarks.md --run '$(or $(RUN),^(loop|produce|defaults|logins|bursts|transactions|tail|idle|memory|latency|waits|replay|calls|sequencer|rebalance|tables|schemas|mirror|apart|history|compacted|keys|grow|diskless|far|ratio))'
 
 bench-short: build ## most cases of make bench for a few seconds each, to check that they run and lose no records
 	scripts/kafka.sh install
 	scripts/clients/java.sh
 	scripts/clients/confluent-kafka.sh
+	scripts/apt.sh kcat
 	go run ./bench run --short --out '' --run '$(or $(RUN),^(loop|produce-|defaults-(java|librdkafka)-full-advised$$|logins-scram|tail-|history-|compacted-|latency-(example|low)|waits|replay|calls-default|bursts|transactions|idle|memory|sequencer|rebalance|tables-json|schemas-avro-small|mirror|apart$$|diskless|far-|ratio-))'
 
 bench-compare: ## the ratios of two results, with a test of significance: OLD=a.json NEW=b.json

@@ -79,7 +79,7 @@ func (p *Plan) planRound(o *cli.Operator, now *reading.Cluster, left []*attempt)
 	*now = v.Cluster
 	taken := claims{}
 	for n := 0; n < len(left); {
-		some := left[n:min(len(left), 2*n+1)] // so at most half of the plans are in vain
+		some := left[n:min(len(left), max(8*n, 1))] // few waits, and few plans in vain if the round ends early
 		_, err := o.RunJob(bulk.Job{Items: len(some)}, func(o *cli.Operator, i int) error {
 			a := some[i]
 			a.o = *o
