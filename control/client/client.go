@@ -32,7 +32,6 @@ import (
 
 // Client is a client of one control plane. Its methods may be called concurrently.
 type Client struct {
-	first   firstCall
 	config  Config
 	log     *slog.Logger
 	m       *metrics
@@ -40,6 +39,9 @@ type Client struct {
 	login   *login // nil: calls carry no token
 	extra   []grpc.DialOption
 	session atomic.Uint64 // sent with calls; 0: an operator's tool
+
+	first firstCall
+	grace time.Duration // see FinishChanges
 
 	incarnation atomic.Uint32 // of the last login
 	subscribed  atomic.Pointer[controlpb.MetricsSubscriptions]
@@ -163,6 +165,8 @@ func (c *Client) do(ctx context.Context, method string, r retryPolicy, try call)
 	if !r.changes() {
 		return c.doAs(ctx, nil, method, r, try)
 	}
+	ctx, cancel := withGrace(ctx, c.grace)
+	defer cancel()
 	x := c.changes.begin(ctx)
 	defer x.end()
 	return c.doAs(ctx, x, method, r, try)

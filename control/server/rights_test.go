@@ -285,7 +285,7 @@ func TestOwnersChangeIsCheckedWhenApplied(t *testing.T) {
 	w := newPartners(t)
 	results, err := w.node.service.propose(t.Context(), access.Caller{}, []string{"orders"}, []*controlpb.WallChange{
 		{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "rival-in"}}, {Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "lab-out"}},
-	}, nil)
+	}, make([]*controlpb.GrantsSeen, 2))
 	if err != nil || results[0].Code != kafka.ClusterAuthorizationFailed || results[1].Code != 0 {
 		t.Errorf("%+v, %v", results, err)
 	}

@@ -27,6 +27,9 @@ const Timeout = 30 * time.Second
 // operatorNotice is how long a command waits before it reports that it is waiting for the control plane.
 const operatorNotice = 2 * time.Second
 
+// interruptGrace is how long an interrupted command waits for the answers to the changes that it has sent.
+const interruptGrace = 3 * time.Second
+
 // Operator runs one command against the control plane.
 type Operator struct {
 	Client *client.Client
@@ -132,6 +135,7 @@ func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx 
 					giveUp(err)
 				}
 			}()
+			c.FinishChanges(interruptGrace)
 			c.IfFirstCallWaits(operatorNotice, func() {
 				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v (%v if it refuses connections)\n",
 					strings.Join(login.Addresses, ", "), *timeout, min(*timeout, refusedTimeout))

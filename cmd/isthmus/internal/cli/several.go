@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/bulk"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -76,12 +77,21 @@ func Outcome(names []string, results []error, err error) error {
 	}
 	err = cmp.Or(Faults(results), err)
 	if len(failed) > 0 && len(results) > 1 {
-		err = fmt.Errorf("%w\n%d of %d are done; failed: %s", err, len(results)-len(failed), len(names), strings.Join(failed, ", "))
+		label := "failed"
+		if slices.ContainsFunc(results, Unanswered) {
+			label = "failed, or done without an answer"
+		}
+		err = fmt.Errorf("%w\n%d of %d are done; %s: %s", err, len(results)-len(failed), len(names), label, strings.Join(failed, ", "))
 	}
 	if left := names[len(results):]; len(left) > 0 {
 		err = fmt.Errorf("%w; not tried: %s", err, strings.Join(left, ", "))
 	}
 	return err
+}
+
+// Unanswered reports whether a change that has ended with an error may have been made.
+func Unanswered(err error) bool {
+	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, client.ErrUnavailable)
 }
 
 // Faults joins the first few different errors of a job.

@@ -131,7 +131,9 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	r.search = &search{filter: &c.Filter, notes: c.Notes, total: r.log.size(), hasField: make([]bool, len(c.Filter.Where))}
-	r.task = progress.Begin(ctx, "reading")
+	if c.sample == nil { // a sample is a small part of other work
+		r.task = progress.Begin(ctx, "reading")
+	}
 	defer r.task.End()
 	registry, err := c.Brokers.Registry()
 	if err != nil {

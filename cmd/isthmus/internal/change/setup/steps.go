@@ -47,15 +47,18 @@ func Run(o *cli.Operator, steps []Step) error {
 		if at := slices.IndexFunc(next, alone); at >= 0 {
 			next = next[:max(at, 1)]
 		}
-		for i, s := range next {
-			text := fmt.Sprintf("step %d of %d: %s", done+i+1, len(steps), printable.Line(strings.ReplaceAll(s.Text, "\n", "; ")))
-			if task.Set("%s", text); o.Verbose {
-				fmt.Fprintln(o.Err, text)
-			}
+		text := func(i int) string {
+			return fmt.Sprintf("step %d of %d: %s", done+i+1, len(steps), printable.Line(strings.ReplaceAll(next[i].Text, "\n", "; ")))
+		}
+		task.Set("%s", text(0))
+		for i := 0; i < len(next) && o.Verbose; i++ {
+			fmt.Fprintln(o.Err, text(i))
 		}
 		made, err := runTogether(o, next)
 		if done += made; err != nil {
-			if done > 0 {
+			if unsure := len(next) - made; cli.Unanswered(err) && len(next) > 1 && unsure > 0 {
+				o.Note("%d of %d steps were made, and perhaps up to %d more. The same command continues from there", done, len(steps), unsure)
+			} else if done > 0 {
 				o.Note("%d of %d steps were made, and the same command continues from there", done, len(steps))
 			}
 			return err

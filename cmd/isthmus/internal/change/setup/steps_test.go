@@ -96,3 +96,12 @@ func TestEachFailureOfABatchIsReported(t *testing.T) {
 		}
 	})
 }
+
+func TestStepsWithoutAnAnswerMayHaveBeenMade(t *testing.T) {
+	lost := Step{Part: &Part{Batch: &Batch{}, Run: func(context.Context) error { return context.DeadlineExceeded }}}
+	var notes strings.Builder
+	err := Run(&cli.Operator{Life: t.Context(), Err: &notes}, []Step{lost, lost, {}})
+	if err == nil || !strings.Contains(notes.String(), "0 of 3 steps were made, and perhaps up to 2 more") {
+		t.Errorf("%v: %s", err, &notes)
+	}
+}

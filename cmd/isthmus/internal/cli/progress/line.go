@@ -72,7 +72,7 @@ func (l *Line) draw() {
 		return
 	}
 	if text != "" {
-		text = cut("["+waited.Truncate(time.Second).String()+"] "+text, width-1)
+		text = cut("["+waited.Truncate(time.Second).String()+"] "+text, width-len("^C")-1) // the terminal echoes an interrupt on the same line
 	}
 	l.show(text)
 }

@@ -74,7 +74,7 @@ func TestLine(t *testing.T) {
 			Begin(ctx, "a")
 			answer(ctx, time.Minute)
 		}, ""},
-		"names can't control the terminal or wrap the line": {20, func(ctx context.Context, _ io.Writer) {
+		"names can't control the terminal or wrap the line": {22, func(ctx context.Context, _ io.Writer) {
 			Begin(ctx, "\x1b\n日本語日本語")
 			time.Sleep(after + tick)
 		}, `|[2s] \x1b\n日本語日|`},
