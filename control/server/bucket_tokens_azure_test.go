@@ -82,7 +82,7 @@ func TestNoShareIsAddedBesideTokens(t *testing.T) {
 		client.Share{Name: "bills", Bucket: billsBucket}.Put(),
 		{Change: &controlpb.WallChange_RemoveShare{RemoveShare: "orders"}},
 		client.Share{Name: "maps", Bucket: "azblob://maps?account=acme"}.Put(),
-	}, nil)
+	}, make([]*controlpb.GrantsSeen, 3))
 	must(t, err)
 	if len(answer) != 3 || !strings.Contains(answer[0].Reason, "tokens") || !strings.Contains(answer[1].Reason, "still used") || answer[2].Code != 0 {
 		t.Errorf("three changes: %+v", answer)
