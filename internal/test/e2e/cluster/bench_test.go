@@ -67,8 +67,8 @@ func TestBenchmarksMeasureAndCheck(t *testing.T) {
 				t.Errorf("bench %s: %s holds no percentiles: %v", q.args[0], field, result[field])
 			}
 		}
-		if q.args[0] != "fetch" && !strings.Contains(stderr, "produced") { // fetch only reads existing records
-			t.Errorf("bench %s shows no progress", q.args[0])
+		if strings.Contains(stderr, "produced ") {
+			t.Errorf("bench %s shows progress beside JSON: %s", q.args[0], stderr)
 		}
 	}
 	l.create("narrow", 2)
