@@ -22,8 +22,7 @@ func benchmark(t *testing.T, args []string, fields ...string) (code int, stdout,
 		tooShort := strings.Contains(stderr, benchTooShort)
 		if code == 0 && len(fields) > 0 {
 			result := decode[map[string]any](t, stdout)
-			tooShort = slices.ContainsFunc(fields, func(field string) bool { return result[field] == 0.0 }) ||
-				(args[0] != "fetch" && !strings.Contains(stderr, "produced")) // it shows its progress once a second
+			tooShort = slices.ContainsFunc(fields, func(field string) bool { return result[field] == 0.0 })
 		}
 		if !tooShort || duration > timeout/2 {
 			return code, stdout, stderr

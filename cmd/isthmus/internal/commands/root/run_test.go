@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -74,8 +75,11 @@ func command(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	defer cancel()
 	var out, err lockedBuffer
 	code = execute(ctx, args, &out, &err)
-	return code, out.String(), err.String()
+	return code, out.String(), waitingNotice.ReplaceAllString(err.String(), "")
 }
+
+// waitingNotice depends on how busy the machine is.
+var waitingNotice = regexp.MustCompile(`(?m)^waiting for the control plane at .*\n`)
 
 // refusal runs a command that must fail with an exit code, and checks that its error contains all of the words.
 func refusal(t *testing.T, wantCode int, args []string, words ...string) {
