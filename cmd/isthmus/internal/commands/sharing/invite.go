@@ -204,7 +204,10 @@ An account that has joined keeps its access, and so does a guest. isthmus revoke
 	return cli.AsOperatorForAll(cmd, func(ctx context.Context, o *cli.Operator, names []string) error {
 		alone := func(string) bool { return true }
 		if len(names) > 2 { // the first goes alone anyway
-			if c, err := reading.Of(ctx, o.Client, reading.Reach, reading.Invitations); err == nil { // the codes must stop working in any case
+			// The codes must stop working in any case, so this read may fail, and leaves most of the time to the first name.
+			briefly, cancel := context.WithTimeout(ctx, cli.Timeout/3)
+			defer cancel()
+			if c, err := reading.Of(briefly, o.Client, reading.Reach, reading.Invitations); err == nil {
 				related := relatedInvitations(c, names)
 				alone = func(name string) bool { return related[name] }
 			}
