@@ -2,16 +2,21 @@ package files
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/reconcile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/topics"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/node"
 )
 
 // numbered returns n entries, with their numbers in place of #.
@@ -160,4 +165,40 @@ func TestLostOutputStopsNoOtherPartner(t *testing.T) {
 	}
 	c.unwritable = ""
 	c.says("apply"+file, "nothing to change")
+}
+
+// Each partner loses two topics, and then gets two others. The owner's budget is enough for two partners and a half.
+func TestAnOwnersBudgetLeavesNoPartnerHalfChanged(t *testing.T) {
+	t.Parallel()
+	const partners, budget, left = 4, 1000, 10
+	now := time.Now() // the clock stands still, so that the budget doesn't fill up again
+	c := startShop(t, func(_ *node.Config, deps *node.Deps) { deps.Wall = func() time.Time { return now } })
+	c.says("apply -f " + c.file("platform.yaml", people+"- {name: owner, match: {uri: 'spiffe://lab/owner'}, grant: {own: default}}\n"+
+		numbered(partners, "{name: p#, match: {uri: 'spiffe://lab/p#'}, grant: {group: p#, roles: fetch}}")+"topics:\n"+numbered(2, "{name: old#}")+numbered(2, "{name: new#}")))
+	with := func(prefix string) string {
+		return " --prune -f " + c.file("own.yaml", "partners:\n"+numbered(partners, fmt.Sprintf("{name: p#, until: never, topics: [{name: %s000}, {name: %[1]s001}]}", prefix)))
+	}
+	c.says("apply" + with("old"))
+	owner := c.as("owner")
+	owner.byHand(func(ctx context.Context, o *cli.Operator) error {
+		put := client.AccessGrant{Name: "busy", Group: "lab", Access: controlpb.RoleFetch, Share: "default", Topic: "old000"}.Put()
+		refused, err := o.Client.PutAll(ctx, slices.Repeat([]*controlpb.WallChange{put}, budget-left))
+		return errors.Join(append(refused, err)...)
+	})
+
+	owner.exits(1, "apply"+with("new"), "partner p002: an owner may make", "partner p003: an owner may make", "8 of 16 changes were made")
+	c.byHand(func(ctx context.Context, o *cli.Operator) error {
+		config, err := o.Client.AccessConfig(ctx)
+		has := map[string][]string{}
+		for _, g := range config.Grants {
+			has[g.Group] = append(has[g.Group], g.Topic)
+			slices.Sort(has[g.Group])
+		}
+		for group, want := range map[string]string{"p000": "new000 new001", "p001": "new000 new001", "p002": "old000 old001", "p003": "old000 old001"} {
+			if got := strings.Join(has[group], " "); got != want {
+				t.Errorf("%s has %q, want %q", group, got, want)
+			}
+		}
+		return err
+	})
 }

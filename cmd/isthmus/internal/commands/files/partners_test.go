@@ -33,11 +33,11 @@ const (
 )
 
 // startShop returns a cluster that can invite accounts, and its admin.
-func startShop(t *testing.T) *cluster {
-	return startCluster(t, func(config *node.Config, _ *node.Deps) {
+func startShop(t *testing.T, changes ...func(*node.Config, *node.Deps)) *cluster {
+	return startCluster(t, append(changes, func(config *node.Config, _ *node.Deps) {
 		config.BucketURL = "mem://" + rand.Text() // a partner would need its own credentials for a folder, which open everything
 		config.Admission.STSRegions, config.Admission.STSEndpoint = []string{"eu-west-1"}, "http://127.0.0.1:1"
-	}).as("admin")
+	})...).as("admin")
 }
 
 // with writes the shop's file with some partners, and returns the flag for it.
