@@ -2,10 +2,13 @@ package sim
 
 import (
 	"flag"
+	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 )
 
 // fewSeeds is enough seeds to reach the events of a scenario. A single seed often misses an event.
@@ -107,6 +110,28 @@ func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses})
 
 func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }
 
+// TestHoursPassDuringAnUpload skips time while the first data file of a table is under way. Random faults seldom hit that moment.
+func TestHoursPassDuringAnUpload(t *testing.T) {
+	scenario := func(seed uint64) Outcome {
+		w := &World{rng: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{}}
+		skip := func(key string) (fails bool) {
+			if strings.HasSuffix(key, ".parquet") && w.skipped == 0 {
+				w.after(0, "hours pass", func() { w.skipped = maxUploadAge + time.Hour; w.control.depose() })
+			}
+			return false
+		}
+		w.after(0, "workers have started", func() {
+			for _, k := range w.jobsAgents {
+				k.failsPut = skip
+			}
+		})
+		return playTables(w)
+	}
+	if check(t, Series{Seeds: 4, Scenario: scenario}).Seen["old upload refused"] == 0 {
+		t.Error("no upload was refused for its age")
+	}
+}
+
 func TestTableTrims(t *testing.T) {
 	check(t, Series{Seeds: *seeds, First: *first, Scenario: runTableTrims})
 }
@@ -126,7 +151,6 @@ func TestSeedsThatFailed(t *testing.T) {
 // TestRareSeeds replays seeds that only long runs reach.
 func TestRareSeeds(t *testing.T) {
 	for event, s := range map[string]Series{
-		"old upload refused":                        {Seeds: 1, First: 1695, Scenario: runTables},
 		"table task too old":                        {Seeds: 1, First: 2240, Scenario: runTables},
 		"all get --peers because of a joining node": {Seeds: 1, First: 1172, Scenario: runElection},
 	} {
