@@ -41,6 +41,11 @@ type Takeover struct {
 	inTable uint64 // the last entry that Read has seen there
 	next    uint64 // the first index that was not read
 	sync    bool   // the leader waited for the journal
+	closed  bool   // the part at next closes the journal
+
+	following bool   // see Follow
+	lastPart  uint64 // the first index of the last part that was read since the snapshot, or 0
+	checked   uint64 // as in Log
 }
 
 // Read reads what is stored, and changes nothing. So a journal that can't be restored is refused while its leader, which may have the only
@@ -138,6 +143,7 @@ func (t *Takeover) readAll(ctx context.Context) error {
 		return err
 	}
 	t.next, t.sync, t.ring = 1, false, nil
+	t.closed, t.lastPart, t.checked = false, 0, have.newest()
 	if len(have.States) == 0 {
 		err = t.Begin(nil, nil)
 	} else {
@@ -148,6 +154,7 @@ func (t *Takeover) readAll(ctx context.Context) error {
 		}
 	}
 	if err != nil {
+		t.next = 0 // the next Follow starts over
 		return err
 	}
 	return t.readParts(ctx, have.After(t.next-1), have.stopped)
@@ -157,7 +164,7 @@ func (t *Takeover) readAll(ctx context.Context) error {
 // again from that snapshot. Otherwise they are lost.
 func (t *Takeover) readNew(ctx context.Context) error {
 	for suspect := uint64(0); ; {
-		have, err := t.Place.Contents(ctx)
+		have, err := t.listNew(ctx)
 		if err != nil {
 			return err
 		}
@@ -207,7 +214,7 @@ func (t *Takeover) apply(p *Part) error {
 	if p.First > t.next {
 		return t.gapBefore(p.First)
 	}
-	if p.Last < t.next || p.Closed != "" {
+	if t.closed = p.Closed != ""; p.Last < t.next || t.closed {
 		return nil
 	}
 	for i := range p.Entries {
@@ -219,6 +226,7 @@ func (t *Takeover) apply(p *Part) error {
 		}
 	}
 	t.next, t.sync, t.ring = p.Last+1, p.Sync, p.ringAfter(t.ring)
+	t.lastPart = p.First
 	return nil
 }
 

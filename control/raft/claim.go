@@ -39,6 +39,10 @@ type clusterObject struct {
 	Voters []string `json:"voters,omitempty"`
 	// Diskless means that the journal is the only log of this incarnation.
 	Diskless bool `json:"diskless,omitempty"`
+	// Copy means that the incarnation runs at the other bucket of a pair. A copy is never Diskless, so nodes of 0.6 wait there too.
+	Copy bool `json:"copy,omitempty"`
+	// From is the incarnation that a restore has continued.
+	From uint32 `json:"from,omitempty"`
 }
 
 // firstClaimKey returns the key of the object that records which cluster a prefix belongs to.
@@ -223,6 +227,9 @@ func (c *claim) explainMissing(err error) error {
 
 func (c *claim) compare(found clusterObject) error {
 	switch {
+	case found.Copy && found.Incarnation == c.identity.Incarnation:
+		return fmt.Errorf("%w: bucket %s has only a standby's copy of incarnation %d: start data directory %s with the active bucket",
+			ErrSuperseded, c.bucket, found.Incarnation, c.dir)
 	case found.ClusterID != c.identity.ClusterID && found.Diskless:
 		return fmt.Errorf("%w: %s belongs to cluster %q (id %s), which was created without a data directory: add --diskless, use another bucket prefix or --cluster name, or give it a data directory (isthmus control restore)",
 			ErrSuperseded, c.key, found.Cluster, found.ClusterID)

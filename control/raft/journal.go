@@ -320,15 +320,7 @@ func SealedKeys(ctx context.Context, store Claims, cluster string) (id Identity,
 	if id.Incarnation == 0 {
 		return id, nil, fmt.Errorf("the bucket has no cluster %s: %w", cluster, err)
 	}
-	if sealed, err = c.readKeys(ctx, cluster, id.Incarnation); err != nil || sealed != nil {
-		return id, sealed, err
-	}
-	place := journalPlace(store, cluster, id.Incarnation)
-	have, err := place.Contents(ctx)
-	if err != nil {
-		return id, nil, err
-	}
-	sealed, err = secretsIn(ctx, place, have)
+	sealed, err = Bucket{Store: store, Cluster: cluster, Sched: sched.Machine()}.Secrets(ctx, id.Incarnation)
 	return id, sealed, err
 }
 

@@ -9,11 +9,9 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"sort"
 	"time"
 
 	hraft "github.com/hashicorp/raft"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/base"
@@ -21,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/logtable"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
@@ -255,7 +254,7 @@ func (r *Restored) claimNext(ctx context.Context, key string, next uint32) error
 	r.claim.identity = r.Identity
 	object := clusterObject{
 		ClusterID: r.Identity.ClusterID, Cluster: r.Identity.Cluster, Incarnation: next, Created: time.Now().UTC().Format(time.RFC3339),
-		Diskless: r.options.Diskless,
+		Diskless: r.options.Diskless, From: r.From,
 	}
 	err := r.claim.retry(ctx, func(ctx context.Context) error {
 		return r.claim.createObject(ctx, key, parallelPuts, func(put int) any { object.Put = put; return object })
@@ -277,46 +276,12 @@ func (r *Restored) fenceAll(ctx context.Context, first, last uint32) error {
 
 // fence takes the next turn of an incarnation, so that no node can lead in it again.
 func (r *Restored) fence(ctx context.Context, incarnation uint32) error {
-	host, err := os.Hostname()
-	if err != nil {
-		host = "unknown" // only for people
-	}
-	o := turnObject{
-		ClusterID: r.Identity.ClusterID, Node: r.options.NodeID, Host: host, Dir: r.options.Dir,
-		Taken: time.Now().UTC().Format(time.RFC3339), Restored: r.Identity.Incarnation,
-	}
-	return r.claim.retry(ctx, func(ctx context.Context) error {
-		n, err := r.lastTurn(ctx, incarnation)
-		if err != nil {
-			return err
-		}
-		for n++; ; n++ { // a leader that still runs may take turns, too
-			err := r.claim.createObject(ctx, turnKeyOf(r.options.Cluster, incarnation, n), 1, func(put int) any { o.Put = put; return o })
-			if !errors.Is(err, objstore.ErrExists) {
-				return err
-			}
-		}
-	})
+	o := turnObject{ClusterID: r.Identity.ClusterID, Node: r.options.NodeID, Dir: r.options.Dir, Restored: r.Identity.Incarnation}
+	return r.claim.retry(ctx, func(ctx context.Context) error { return r.bucket().takeNextTurn(ctx, incarnation, o) })
 }
 
-// lastTurn finds the last turn of an incarnation. There can be tens of thousands, without a gap.
-func (r *Restored) lastTurn(ctx context.Context, incarnation uint32) (uint64, error) {
-	var fault error
-	taken := func(n uint64) bool {
-		if fault != nil {
-			return false
-		}
-		key := turnKeyOf(r.options.Cluster, incarnation, n)
-		page, _, err := r.options.Store.List(ctx, key, "", 1)
-		fault = err
-		return len(page) > 0
-	}
-	bound := uint64(1)
-	for taken(bound) {
-		bound *= 2
-	}
-	last := sort.Search(int(bound), func(n int) bool { return n > 0 && !taken(uint64(n)) }) - 1
-	return uint64(last), fault
+func (r *Restored) bucket() Bucket {
+	return Bucket{Store: r.options.Store, Name: r.options.Bucket, Cluster: r.options.Cluster, Sched: sched.Machine()}
 }
 
 // readJournal rebuilds the state from what the newest journal has so far.
@@ -334,7 +299,7 @@ func (r *Restored) readJournal(ctx context.Context, first, last uint32) (_ *jour
 			r.began(about)
 			return r.machine.Restore(state)
 		},
-		Apply: r.apply,
+		Apply: func(e *journal.Entry) error { return r.machine.replay(e) },
 	}
 	if err := t.Read(ctx); err != nil {
 		return nil, fmt.Errorf("read the journal: %w", err)
@@ -353,12 +318,9 @@ func (r *Restored) readJournal(ctx context.Context, first, last uint32) (_ *jour
 // has deleted that claim.
 func (r *Restored) successor(ctx context.Context, last uint32) (uint32, error) {
 	var turn turnObject
-	err := r.claim.retry(ctx, func(ctx context.Context) error {
-		n, err := r.lastTurn(ctx, last)
-		if err != nil || n == 0 {
-			return err
-		}
-		return r.claim.read(ctx, turnKeyOf(r.options.Cluster, last, n), &turn)
+	err := r.claim.retry(ctx, func(ctx context.Context) (err error) {
+		turn, err = r.bucket().readLastTurn(ctx, last)
+		return err
 	})
 	if errors.Is(err, errUnexpectedContent) { // the restore needs nothing else of it
 		r.options.Logger.Warn("cannot tell whether a later incarnation has continued the journal", "error", err)
@@ -412,20 +374,6 @@ func (r *Restored) readSecrets(ctx context.Context) error {
 	})
 }
 
-// apply applies an entry as a node does. An entry that can't be applied ends the journal, unless a newer version has written it.
-func (r *Restored) apply(e *journal.Entry) error {
-	answer := r.machine.applyEntry(&hraft.Log{Index: e.Index, Term: e.Term, Data: e.Data})
-	err, failed := answer.(error)
-	switch {
-	case !failed || errors.Is(err, ErrNotLeader):
-		r.machine.term = e.Term
-		return nil
-	case r.machine.state.Rules() > control.Rules:
-		return err
-	}
-	return fmt.Errorf("%w: %w", journal.ErrDamaged, err)
-}
-
 func (r *Restored) began(about *journal.About) {
 	r.machine.index.Store(about.Index)
 	r.machine.term = about.Term
@@ -437,19 +385,9 @@ func (r *Restored) finishReading() {
 	r.Taken = time.UnixMilli(r.State.Time()).UTC()
 }
 
-// newMachine returns a state machine that passes nothing on.
-func (r *Restored) newMachine(incarnation uint32) error {
-	m, err := newMetrics(prometheus.NewRegistry())
-	if err != nil {
-		return fmt.Errorf("register metrics: %w", err)
-	}
-	limits := base.DefaultLimits()
-	limits.Meta = base.Meta{Cluster: r.options.Cluster, ClusterID: r.Identity.ClusterID, Incarnation: incarnation}
-	r.machine = &machine{
-		limits: limits, applied: func(*control.State, control.Result) {}, restored: func() {}, fail: func(error) {}, m: m,
-		stopping: func() bool { return false }, several: func() bool { return false }, mono: func() time.Duration { return 0 }, state: control.NewState(limits),
-	}
-	return nil
+func (r *Restored) newMachine(incarnation uint32) (err error) {
+	r.machine, err = newReplayer(base.Meta{Cluster: r.options.Cluster, ClusterID: r.Identity.ClusterID, Incarnation: incarnation})
+	return err
 }
 
 // Save begins the new incarnation, and writes the state to its journal and to the data directory. A node can start there afterwards.
