@@ -36,6 +36,8 @@ type segmentTable struct {
 
 	findings cow.Map[uint32, foundFault] // the faults that workers have found, by the object's slot
 	faults   map[faultKey]int64          // how many objects have each kind of fault; counted from the field findings, so not in snapshots
+
+	watch func(g *segmentEntry, used bool) // see State.WatchObjects; nil: nobody does
 }
 
 // shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage, and plain those that
@@ -91,6 +93,9 @@ func (t *segmentTable) add(e segmentEntry) uint32 {
 	e.used = true
 	t.used++
 	t.count(&e, 1)
+	if t.watch != nil {
+		t.watch(new(e), true) // a copy, or e would be allocated for every commit
+	}
 	if t.free == cow.None {
 		return t.slab.Append(e)
 	}
@@ -101,6 +106,9 @@ func (t *segmentTable) add(e segmentEntry) uint32 {
 }
 
 func (t *segmentTable) remove(slot uint32) {
+	if t.watch != nil {
+		t.watch(t.slab.At(slot), false)
+	}
 	t.note(slot, foundFault{})
 	t.count(t.slab.At(slot), -1)
 	*t.slab.Mut(slot) = segmentEntry{next: t.free}

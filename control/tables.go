@@ -28,6 +28,8 @@ type tableCatalog struct {
 	// These fields are derived from byNumber.
 	byTopic map[topic.ID]uint64 // the number of each topic's table, except dropped tables
 	byShare base.Counts
+
+	watch func(before, after *controlpb.Table) // see State.WatchObjects; nil: nobody does
 }
 
 // The limits on tables. Tables that were dropped within the last day still count.
@@ -44,8 +46,12 @@ func newTableCatalog() tableCatalog {
 
 // put adds or replaces a table.
 func (tc *tableCatalog) put(t *controlpb.Table) {
-	if _, replaced := tc.byNumber.Set(t.GetNumber(), t); !replaced {
+	before, replaced := tc.byNumber.Set(t.GetNumber(), t)
+	if !replaced {
 		tc.byShare.Add(t.GetShare(), 1)
+	}
+	if tc.watch != nil {
+		tc.watch(before, t)
 	}
 	if id := topic.ID(t.GetTopicId()); t.GetDropped() == 0 {
 		tc.byTopic[id] = t.GetNumber()

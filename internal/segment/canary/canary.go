@@ -86,5 +86,10 @@ func WorkerKey(cluster, share, kmsKey string) string {
 	return fmt.Sprintf("%s%s-%x", segment.SharePrefix(cluster, share), probe, sum[:8])
 }
 
+// CopyKey returns the key of the probe in a share's second bucket, while that has the copy of an incarnation.
+func CopyKey(cluster, share string, incarnation uint32) string {
+	return fmt.Sprintf("%s%s-copy-%d", segment.SharePrefix(cluster, share), probe, incarnation)
+}
+
 // IsProbe reports whether a key among the records is that of a probe.
 func IsProbe(key string) bool { return strings.HasPrefix(path.Base(key), probe) }

@@ -73,6 +73,11 @@ func (p *Place) putChecked(ctx context.Context, stem, extension string, body []b
 
 func checksum(body []byte) string { return fmt.Sprintf("-%08x", crc32.Checksum(body, castagnoli)) }
 
+// Intact reports whether a file with a CRC-32C can have a name. Only the names of metadata files have no checksum.
+func Intact(name string, crc uint32) bool {
+	return path.Ext(name) == ".json" || strings.HasSuffix(name, fmt.Sprintf("-%08x", crc)+path.Ext(name))
+}
+
 // ErrDamaged means that a file has changed since it was stored.
 var ErrDamaged = errors.New("is damaged: its checksum is not the one in its name")
 

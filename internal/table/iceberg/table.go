@@ -3,6 +3,8 @@ package iceberg
 import (
 	"context"
 	"fmt"
+	"path"
+	"slices"
 )
 
 // Table is a table as of one metadata file. It never changes. Only one goroutine may use it, because it caches what it has read.
@@ -112,6 +114,28 @@ func (t *Table) Referenced(ctx context.Context) (map[string]bool, error) {
 		names[name] = true
 	}
 	return names, nil
+}
+
+// AddedSince returns the names of the files that the commits after an earlier pointer have added, and perhaps some older ones. known is
+// false if the table no longer keeps the snapshot of that pointer.
+func (t *Table) AddedSince(ctx context.Context, pointer string) (names []string, known bool, err error) {
+	all := t.meta.Snapshots
+	i := slices.IndexFunc(all, func(s snapshot) bool { return path.Base(s.Summary[pointerKey]) == path.Base(pointer) })
+	if i < 0 {
+		return nil, false, nil
+	}
+	var urls []string
+	for i++; i < len(all); i++ {
+		added, err := t.onlyIn(ctx, &all[i], &all[i-1])
+		if err != nil {
+			return nil, false, err
+		}
+		if urls = append(urls, added...); !replacedFor(all, i, metadataKept, t.meta.Updated) {
+			urls = append(urls, all[i].Summary[pointerKey])
+		}
+	}
+	names, err = namesOf(urls)
+	return names, true, err
 }
 
 // list returns the manifests of a snapshot, which may be nil. Callers must not change them.
