@@ -110,6 +110,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.access.Enforce(s.rolesOfGroups())
 	case *controlpb.Command_Erasure:
 		s.startErasure(op.Erasure.GetStart(), c.GetBy(), &r)
+	case *controlpb.Command_Pair:
+		r.setStatus(s.changePair(op.Pair, c.GetBy()))
 	default:
 		r.Code = kafka.InvalidRequest
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/finding"
+	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -69,7 +70,7 @@ func (x *Receipts) Of(number uint64) *controlpb.Receipt {
 func (x *Receipts) Overdue() []finding.Finding {
 	var few finding.Few
 	for _, e := range x.s.erasures.byNumber.Values() {
-		if e.GetEnded() != 0 || !x.sees(e) {
+		if (e.GetEnded() != 0 && !x.s.awaitsStandby(e)) || !x.sees(e) {
 			continue
 		}
 		if why, number := x.receipt(e).GetOverdue(), fmt.Sprint(e.GetNumber()); why != "" {
@@ -100,10 +101,29 @@ func (x *Receipts) receipt(e *controlpb.Erasure) *controlpb.Receipt {
 	}
 	if e.GetEnded() == 0 {
 		r.State = controlpb.ErasureState_ERASURE_STATE_RUNNING
+	} else if x.s.awaitsStandby(e) {
+		x.waitForStandby(r)
 	} else if incomplete {
 		r.State = controlpb.ErasureState_ERASURE_STATE_INCOMPLETE
 	}
 	return r
+}
+
+// waitForStandby changes the receipt of an erasure that has ended only in the active bucket.
+func (x *Receipts) waitForStandby(r *controlpb.Receipt) {
+	what := "isthmus standby run to delete the old objects in " + place.Name(x.s.Pair().GetStandby().GetBucket())
+	if x.s.Pair().GetFailover() != nil {
+		what += ", which it does only when no late records are left there (isthmus recover)"
+	}
+	if x.now > r.GetErasure().GetEnded()+erasureStep {
+		r.Overdue = "it waits for " + what
+	}
+	r.State, r.Erasure.Ended = controlpb.ErasureState_ERASURE_STATE_RUNNING, 0
+	for _, c := range r.GetCopies() {
+		if c.WaitsFor, c.Copy.Deleted = what, 0; c.GetCopy().GetTable() != nil {
+			c.TableWaitsFor, c.Copy.Table.Deleted = what, 0
+		}
+	}
 }
 
 // copyReceipt describes a copy, and says why it is overdue, if it is.
@@ -202,6 +222,9 @@ func (x *Receipts) beyond(e *controlpb.Erasure) []string {
 	all := []string{
 		"what readers have copied, also into a cluster that mirrors this one: isthmus access TOPIC lists today's readers",
 		"the bucket's old versions, soft-deleted objects, unfinished uploads and replicas",
+	}
+	if former := s.FormerStandby(); former != "" {
+		all = append(all, "what a removed standby has left in "+former)
 	}
 	if s.limits.Meta.Incarnation > 1 {
 		all = append(all, "objects from before the cluster's restore that its index doesn't know, because sweeps spare them")

@@ -92,15 +92,21 @@ func (s *State) BeginIncarnation(incarnation uint32, from Origin, newKey func() 
 
 // MoveShare points a share to another bucket, to which its objects have been copied.
 func (s *State) MoveShare(name, bucket string) bool {
-	was, _ := s.access.Share(name)
+	if was, _ := s.access.Share(name); was.PB.GetBucket() != bucket {
+		s.moveTables(func(share string) bool { return share == name })
+	}
+	return s.access.MoveShare(name, bucket)
+}
+
+// moveTables makes maintenance due for the tables of moved shares. It rewrites their metadata, whose paths still point to the old bucket.
+func (s *State) moveTables(moved func(share string) bool) {
 	for _, t := range s.tables.byNumber.Values() {
-		if t.GetShare() == name && was.PB.GetBucket() != bucket {
+		if moved(t.GetShare()) {
 			t = proto.CloneOf(t)
-			t.Maintained = 0 // makes maintenance due, which rewrites the table's metadata: its paths still point to the old bucket
+			t.Maintained = 0
 			s.tables.put(t)
 		}
 	}
-	return s.access.MoveShare(name, bucket)
 }
 
 // Hole describes the records that a partition has lost because their objects are gone.

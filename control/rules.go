@@ -107,4 +107,5 @@ package control
 //	   Erasures remove records by their offsets, from a topic, its mirrors and their tables. The state notes where mirrors were purged.
 //	   The audit has resets and deletions of offsets, configs of groups, and the values of quotas. If changes of access wait for the archive
 //	   and fill their space, the author with the most loses its oldest.
+//	   A second bucket may be paired with the cluster's. Every share then needs a second place, and every agent feature level 6.
 const Rules = 18

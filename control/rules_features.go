@@ -33,7 +33,8 @@ type versions struct {
 //	3  ACLs and client quotas
 //	4  commits name the schemas of their records, and values are checked against contracts
 //	5  mirrors: locations with fewer records than offsets, in segments that are not compacted
-//	6  encrypted segments. Each share needs that separately, see access.EncryptionLevel. Filters derive schemas
+//	6  encrypted segments. Each share needs that separately, see access.EncryptionLevel. Filters derive schemas.
+//	   Shares have a second bucket, and move to it
 const FeatureLevel = controlpb.FeatureLevel
 
 // compactedLevel is the feature level that agents need to read compacted segments.

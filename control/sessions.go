@@ -177,6 +177,9 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) base.Status {
 	if q.GetFeatureLevel() < s.versions.level && reads(q.GetRoles()) {
 		return base.Refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, but %d is required): start a newer version", q.GetFeatureLevel(), s.versions.level)
 	}
+	if q.GetFeatureLevel() < pairLevel && s.Pair() != nil {
+		return base.Refuse(kafka.UnsupportedVersion, "this version of isthmus can't follow the cluster to its standby: start version 0.7 or later")
+	}
 	if why := s.access.CheckEnforces(q); why.Code != 0 {
 		return why
 	}

@@ -126,7 +126,7 @@ func (s *State) parts() []base.Part {
 	a := s.access.Parts()
 	return []base.Part{
 		a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas, mirrorsPart{s}, a.File, a.Revocations, a.Guests,
-		followedPart{s}, a.Suspension, a.Encryption, hashesPart{s}, &s.erasures, &s.departures,
+		followedPart{s}, a.Suspension, a.Encryption, hashesPart{s}, &s.erasures, &s.departures, a.Pair,
 	}
 }
 

@@ -153,7 +153,10 @@ func (r *fileRun) takeAll(in *controlpb.AccessFile) {
 		}
 	}
 	for _, sh := range in.GetShares() {
-		entry := proto.CloneOf(sh)
+		entry := r.InActiveBucket(sh)
+		if entry.GetBucket() != sh.GetBucket() {
+			r.takeStandby(sh)
+		}
 		entry.Roles = slices.DeleteFunc(entry.Roles, func(role *controlpb.ShareRole) bool { return !r.mayName(role.GetGroup()) })
 		if isNewEntry(&f.shares, entry) && r.putShare(entry) {
 			f.left.Delete("share " + sh.GetName())

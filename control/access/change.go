@@ -276,6 +276,10 @@ func DescribeBinding(b *controlpb.Binding) string {
 // must not enter the log, because that node would stop there.
 func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	switch c.GetChange().(type) {
+	case *controlpb.WallChange_PutShare:
+		if c.GetPutShare().GetStandby() != nil && s.rules() < base.PairRules {
+			return errors.New("a second bucket " + base.NeedsUpgrade)
+		}
 	case *controlpb.WallChange_PutGrant:
 		if g := c.GetPutGrant(); s.rules() < base.GuardRules && (isForAllShares(g) || len(g.GetReplaces()) > 0) {
 			return errors.New("a grant for all shares, or one that replaces others, " + base.NeedsUpgrade)

@@ -59,13 +59,16 @@ func (s *Reader) DescribeAccessConfig() *controlpb.WallsResponse {
 		Grants: make([]*controlpb.Grant, 0, s.config.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.config.bindings.Len()),
 	}
 	out.Unenforced = s.config.unenforced()
-	s.config.shares.Scan(func(_ string, sh Share) bool { out.Shares = append(out.Shares, sh.PB); return true })
+	s.config.shares.Scan(func(_ string, sh Share) bool {
+		out.Shares = append(out.Shares, s.withRoles(sh.PB, sh.PB.GetRoles()))
+		return true
+	})
 	s.config.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool { out.Groups = append(out.Groups, g); return true })
 	s.config.grants.Scan(func(_ string, g *grant) bool { listGrant(out, g); return true })
 	s.config.offers.Scan(func(_ string, o *offer) bool { out.Offers = append(out.Offers, o.pb); return true })
 	s.config.bindings.Scan(func(_ string, b *Binding) bool { out.Bindings = append(out.Bindings, b.pb); return true })
 	s.listRevocations(out, Rights{Admin: true}, func(int) {})
-	out.Guests, out.Suspension = s.guests.byGroup.Values(), s.suspension.pb
+	out.Guests, out.Suspension, out.Pair = s.guests.byGroup.Values(), s.suspension.pb, s.pair.pb
 	return out
 }
 

@@ -95,7 +95,7 @@ func (s *Reader) BucketRoleFacts(share, group, access string) (_ *controlpb.Buck
 func (s *Reader) bucketRoleFacts(name, group, access string, owner groupAccount) *controlpb.BucketRoleFacts {
 	sh, _ := s.config.shares.Get(name)
 	f := &controlpb.BucketRoleFacts{
-		Share: &controlpb.Share{Name: name, Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount()},
+		Share: s.withRoles(sh.PB, nil),
 		Group: group, Access: access, Agents: s.agentIdentities(group, owner), BucketAccount: sh.PB.GetAccount(), HasRoles: len(sh.PB.GetRoles()) > 0,
 	}
 	if role := s.bucketRoleOf(name, group, access); role != nil {

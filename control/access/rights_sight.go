@@ -32,12 +32,10 @@ func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsRe
 	out := &controlpb.WallsResponse{}
 	for name, sh := range base.Each(&s.config.shares, "") {
 		if r.SeesShare(name) {
-			out.Shares = append(out.Shares, sh.PB)
+			out.Shares = append(out.Shares, s.withRoles(sh.PB, sh.PB.GetRoles()))
 		} else if slices.ContainsFunc(r.Member, func(group string) bool { return s.config.hasGrantIn(group, name) }) {
-			out.Shares = append(out.Shares, &controlpb.Share{
-				Name: name, Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount(),
-				Roles: base.Those(sh.PB.GetRoles(), func(role *controlpb.ShareRole) bool { return r.SeesGroup(role.GetGroup()) }),
-			})
+			roles := base.Those(sh.PB.GetRoles(), func(role *controlpb.ShareRole) bool { return r.SeesGroup(role.GetGroup()) })
+			out.Shares = append(out.Shares, s.withRoles(sh.PB, roles))
 		}
 		visited(1 + len(r.Member))
 	}

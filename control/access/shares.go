@@ -49,6 +49,9 @@ func (s *State) CreateShare(c *controlpb.Share) int16 {
 	if !base.ValidName(name) || len(bucket) > base.MaxAddress {
 		return kafka.InvalidRequest
 	}
+	if why := s.checkPaired(c); why.Code != 0 {
+		return why.Code
+	}
 	nameID, ok := s.names.Intern(name, s.limits.MaxNames)
 	if !ok {
 		return kafka.PolicyViolation
@@ -83,7 +86,7 @@ func (s *State) putShare(in *controlpb.Share) base.Status {
 	if why := checkShare(about, in, s.rules()); why.Code != 0 {
 		return why
 	}
-	if why := s.guardShare(in); why.Code != 0 {
+	if why := cmp.Or(s.guardShare(in), s.checkPaired(in)); why.Code != 0 {
 		return why
 	}
 	roles := make([]*controlpb.ShareRole, 0, len(in.GetRoles()))
@@ -219,6 +222,7 @@ func (s *State) removeShare(name string) base.Status {
 	s.emptyShare(name)
 	s.config.shares.Delete(name)
 	s.encryption.shares.Delete(name)
+	s.pair.forgetShare(name)
 	s.effects.DropTopicsOf(name)
 	s.forgetShare(name)
 	if s.rules() >= base.ConsentRules {
@@ -250,7 +254,7 @@ func (s *State) SharesFor(who Caller) []*controlpb.Share {
 		if !ok {
 			continue
 		}
-		mine := &controlpb.Share{Name: name, Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount()}
+		mine := s.withRoles(sh.PB, nil)
 		for _, r := range sh.PB.GetRoles() {
 			if r.GetGroup() == who.Group && r.GetRole() != controlpb.AccessTable {
 				mine.Roles = append(mine.Roles, r)
@@ -258,6 +262,13 @@ func (s *State) SharesFor(who Caller) []*controlpb.Share {
 		}
 		out = append(out, mine)
 	}
+	return out
+}
+
+// withRoles returns a copy of a share for an answer, with its second bucket and only the given roles.
+func (s *Reader) withRoles(sh *controlpb.Share, roles []*controlpb.ShareRole) *controlpb.Share {
+	out := shareAt(sh, placeOf(sh))
+	out.Roles, out.Standby = roles, standbyIn(s.pair.pb, sh)
 	return out
 }
 

@@ -136,7 +136,7 @@ func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Bindi
 func (s *Reader) addRequestDetails(p *controlpb.RequestProgress, bindings []*Binding) {
 	a := p.GetRequest().GetAsk()
 	if sh, ok := s.config.shares.Get(a.GetShare()); ok {
-		p.Share = &controlpb.Share{Name: a.GetShare(), Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount()}
+		p.Share = s.withRoles(sh.PB, nil)
 		p.Share.Roles = slices.DeleteFunc(slices.Clone(sh.PB.GetRoles()), func(r *controlpb.ShareRole) bool { return r.GetGroup() != a.GetGroup() })
 	}
 	for _, b := range s.usersOf(askedGrant(a), bindings) {

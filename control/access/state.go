@@ -24,6 +24,7 @@ type Reader struct {
 	guests      guestTable      // guests.go
 	suspension  suspensionTable // suspension.go
 	encryption  encryptionTable // encryption.go
+	pair        pairTable       // pair.go
 
 	// The following fields are shared with the rest of the control plane's state.
 	limits        *base.Limits
@@ -69,13 +70,14 @@ func New(h Host) *State {
 
 // Parts are this package's tables that have their own section in a snapshot. Package control decides the order of the sections.
 type Parts struct {
-	Users, ACLs, Sharing, Invitations, TableLogins, Labels, File, Revocations, Guests, Suspension, Encryption base.Part
+	Users, ACLs, Sharing, Invitations, TableLogins, Labels, File, Revocations, Guests, Suspension, Encryption, Pair base.Part
 }
 
 // Parts returns the tables of this state that have their own section in a snapshot.
 func (s *State) Parts() Parts {
 	return Parts{
 		&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels, &s.file, &s.revocations, &s.guests, &s.suspension, &s.encryption,
+		&s.pair,
 	}
 }
 

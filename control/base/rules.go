@@ -84,6 +84,7 @@ const (
 	TableHoldRules      = 18 // retention waits for tables
 	LostRoleRules       = 18 // the state remembers which roles each group has served
 	EraseOffsetsRules   = 18 // erasures remove records by their offsets
+	PairRules           = 18 // a second bucket is paired with the cluster's
 	OffsetAuditRules    = 18 // the audit has resets of offsets and the values of quotas, and keeps each author's changes apart
 )
 

@@ -33,6 +33,8 @@ type AccessConfig struct {
 	ClosedRoles []ClosedRole `json:"-"`
 	// Suspension says who waits for an operator after a restore. It is nil if nobody does, or if the caller doesn't see everything.
 	Suspension *controlpb.Suspension `json:"-"`
+	// Pair is nil if the cluster has no standby, or if the caller doesn't see everything.
+	Pair *controlpb.Pair `json:"-"`
 	// Encryption has an entry for each share, by name, unless the control plane has version 0.6.
 	Encryption map[string]ShareEncryption `json:"-"`
 	// Encrypts: all control nodes have version 0.7, so shares can be encrypted.
@@ -70,6 +72,8 @@ type Share struct {
 	KMSKey  string      `json:"kms_key,omitempty"` // ARN; empty: the bucket's default
 	Account string      `json:"account,omitempty"` // the bucket's owner; empty: not checked
 	Roles   []ShareRole `json:"roles,omitempty"`
+	// Standby is the share's second bucket, or the zero value if the cluster has no standby. Changes ignore it.
+	Standby BucketPlace `json:"standby,omitzero"`
 	// Unasked is set for an agent whose group has not accepted its grants in the share. Faults there must not affect the agent.
 	Unasked bool `json:"-"`
 	// Encrypted is set for an agent that must encrypt its segments of the share.
@@ -228,7 +232,7 @@ func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) 
 		return AccessConfig{}, err
 	}
 	c.unenforced.Store(got.GetUnenforced())
-	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen(), Unenforced: got.GetUnenforced(), Suspension: got.GetSuspension()}
+	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen(), Unenforced: got.GetUnenforced(), Suspension: got.GetSuspension(), Pair: got.GetPair()}
 	for _, l := range got.GetLogins() {
 		w.Logins = append(w.Logins, Login{l.GetMethod(), l.GetOf()})
 	}
@@ -320,6 +324,7 @@ func shares(in []*controlpb.Share) []Share {
 
 func shareOf(s *controlpb.Share) Share {
 	share := Share{Name: s.GetName(), Bucket: s.GetBucket(), Region: s.GetRegion(), KMSKey: s.GetKmsKey(), Account: s.GetAccount()}
+	share.Standby = bucketPlaceOf(s.GetStandby())
 	for _, r := range s.GetRoles() {
 		share.Roles = append(share.Roles, ShareRole{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId(), r.GetTables()})
 	}

@@ -162,6 +162,7 @@ func (c *Client) do(ctx context.Context, method string, r retryPolicy, try call)
 		defer begin()()
 	}
 	defer c.first.begin()()
+	try = notingPair(ctx, method, r, try)
 	if !r.changes() {
 		return c.doAs(ctx, nil, method, r, try)
 	}

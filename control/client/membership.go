@@ -43,6 +43,8 @@ type Hooks struct {
 	Metered func() []meter.Total
 	// Faults returns the shares that the agent can't use at the moment. It may be nil.
 	Faults func() []ShareFault
+	// Standby returns the shares whose second buckets the agent can't use, and whether it has tried them all. It may be nil.
+	Standby func() (faults []ShareFault, tried bool)
 	// HeldBack returns the producers that their own settings hold back. It may be nil.
 	HeldBack func() []slowproducer.Producer
 	// Listeners returns the open connections of each listener. It may be nil.
@@ -280,7 +282,7 @@ func (m *Membership) beat(ctx context.Context, g Grant, last bool) (Beat, error)
 	if m.hooks.Metered != nil {
 		request.Metered = m.reporter.due(time.Now(), g.Session, m.hooks.Metered(), last)
 	}
-	request.HeldProducers = heldReport(&m.hooks)
+	request.HeldProducers, request.Standby = heldReport(&m.hooks), standbyCheck(&m.hooks)
 	request.Certificates = certreport.Write(m.client.Certificates().Due())
 	var faults []ShareFault
 	if m.hooks.Faults != nil {

@@ -125,9 +125,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 	for _, u := range served {
 		request.Fetched = append(request.Fetched, &controlpb.Usage{TopicId: u.Topic[:], Bytes: u.Bytes, Records: u.Records})
 	}
-	for _, f := range faults {
-		request.Faults = append(request.Faults, &controlpb.ShareFault{Share: f.Share, Role: f.Role, Reason: toUTF8(f.Reason)})
-	}
+	request.Faults = faultsProto(faults)
 	request.SubscriptionsSum = c.subscribed.Load().GetSum()
 	got, err := controlpb.NewMembershipServiceClient(c.conn(always)).Heartbeat(ctx, request)
 	if err != nil {

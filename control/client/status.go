@@ -43,6 +43,8 @@ type Status struct {
 	Partial  bool              // the caller may not see all agents
 
 	LogEnd string `json:",omitempty"` // of a diskless leader: the ARN of a table, or "bucket"; empty: another node has answered, or Partial
+
+	Standby *StandbyStatus `json:",omitempty"` // nil: the cluster has none, or Partial
 }
 
 // Throughput is a rate per second, averaged over the last 10 seconds.
@@ -116,6 +118,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		ClockFrozen: got.GetClockFrozen(), Version: got.GetVersion(), Warnings: got.GetWarnings(),
 		Throughput: throughputOf(got.GetThroughput()), EmptyGroups: got.GetEmptyGroups(), Problems: got.GetProblems(),
 		UnstartedGroups: got.GetUnstartedGroups(), Partial: got.GetPartial(), Findings: got.AllFindings(), LogEnd: got.GetLogEnd(),
+		Standby: standbyStatusOf(got.GetStandby()),
 	}
 	for _, g := range got.GetGarbage() {
 		s.Garbage = append(s.Garbage, Garbage{g.GetShare(), g.GetObjects(), g.GetBytes(), time.UnixMilli(g.GetOldest()).UTC()})

@@ -141,6 +141,7 @@ type Command struct {
 	//	*Command_Enforce
 	//	*Command_Erasure
 	//	*Command_ConfirmStop
+	//	*Command_Pair
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -665,6 +666,15 @@ func (x *Command) GetConfirmStop() *ConfirmStopCommand {
 	return nil
 }
 
+func (x *Command) GetPair() *PairCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Pair); ok {
+			return x.Pair
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -877,6 +887,10 @@ type Command_ConfirmStop struct {
 	ConfirmStop *ConfirmStopCommand `protobuf:"bytes,56,opt,name=confirm_stop,json=confirmStop,proto3,oneof"`
 }
 
+type Command_Pair struct {
+	Pair *PairCommand `protobuf:"bytes,60,opt,name=pair,proto3,oneof"`
+}
+
 func (*Command_Commit) isCommand_Op() {}
 
 func (*Command_Login) isCommand_Op() {}
@@ -980,6 +994,8 @@ func (*Command_Enforce) isCommand_Op() {}
 func (*Command_Erasure) isCommand_Op() {}
 
 func (*Command_ConfirmStop) isCommand_Op() {}
+
+func (*Command_Pair) isCommand_Op() {}
 
 // Author is a verified caller, for the audit.
 type Author struct {
@@ -4045,10 +4061,10 @@ var File_control_controlpb_command_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a#control/controlpb/access_file.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a control/controlpb/erasures.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/mirrors.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
+	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a#control/controlpb/access_file.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a control/controlpb/erasures.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/mirrors.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a\x1fcontrol/controlpb/standby.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x88\x1e\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xbf\x1e\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12*\n" +
 	"\x02by\x18d \x01(\v2\x1a.isthmus.control.v1.AuthorR\x02by\x12;\n" +
@@ -4115,7 +4131,8 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\aencrypt\x182 \x01(\v2\".isthmus.control.v1.EncryptCommandH\x00R\aencrypt\x12>\n" +
 	"\aenforce\x183 \x01(\v2\".isthmus.control.v1.EnforceCommandH\x00R\aenforce\x12>\n" +
 	"\aerasure\x184 \x01(\v2\".isthmus.control.v1.ErasureCommandH\x00R\aerasure\x12K\n" +
-	"\fconfirm_stop\x188 \x01(\v2&.isthmus.control.v1.ConfirmStopCommandH\x00R\vconfirmStopB\x04\n" +
+	"\fconfirm_stop\x188 \x01(\v2&.isthmus.control.v1.ConfirmStopCommandH\x00R\vconfirmStop\x125\n" +
+	"\x04pair\x18< \x01(\v2\x1f.isthmus.control.v1.PairCommandH\x00R\x04pairB\x04\n" +
 	"\x02op\"j\n" +
 	"\x06Author\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x18\n" +
@@ -4459,21 +4476,22 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	(*MirrorsCommand)(nil),          // 63: isthmus.control.v1.MirrorsCommand
 	(*AccessFileCommand)(nil),       // 64: isthmus.control.v1.AccessFileCommand
 	(*ErasureCommand)(nil),          // 65: isthmus.control.v1.ErasureCommand
-	(*LoginRequest)(nil),            // 66: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 67: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 68: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 69: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 70: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 71: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 72: isthmus.control.v1.CompactedPartition
-	(*CheckedObject)(nil),           // 73: isthmus.control.v1.CheckedObject
-	(*IndexEntry)(nil),              // 74: isthmus.control.v1.IndexEntry
-	(*ProducerEpoch)(nil),           // 75: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 76: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 77: isthmus.control.v1.WallChange
-	(*GrantsSeen)(nil),              // 78: isthmus.control.v1.GrantsSeen
-	(*AuditEvent)(nil),              // 79: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 80: isthmus.control.v1.ShareMeter
+	(*PairCommand)(nil),             // 66: isthmus.control.v1.PairCommand
+	(*LoginRequest)(nil),            // 67: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 68: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 69: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 70: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 71: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 72: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 73: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 74: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 75: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 76: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 77: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 78: isthmus.control.v1.WallChange
+	(*GrantsSeen)(nil),              // 79: isthmus.control.v1.GrantsSeen
+	(*AuditEvent)(nil),              // 80: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 81: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
@@ -4530,42 +4548,43 @@ var file_control_controlpb_command_proto_depIdxs = []int32{
 	44, // 51: isthmus.control.v1.Command.enforce:type_name -> isthmus.control.v1.EnforceCommand
 	65, // 52: isthmus.control.v1.Command.erasure:type_name -> isthmus.control.v1.ErasureCommand
 	37, // 53: isthmus.control.v1.Command.confirm_stop:type_name -> isthmus.control.v1.ConfirmStopCommand
-	66, // 54: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	46, // 55: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	67, // 56: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	7,  // 57: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
-	68, // 58: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	69, // 59: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	70, // 60: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	71, // 61: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	69, // 62: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	72, // 63: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	15, // 64: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	73, // 65: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
-	74, // 66: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
-	74, // 67: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
-	47, // 68: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	75, // 69: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	67, // 70: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	23, // 71: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	23, // 72: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	67, // 73: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	28, // 74: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	26, // 75: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	28, // 76: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	29, // 77: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	33, // 78: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	76, // 79: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	77, // 80: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	78, // 81: isthmus.control.v1.ChangeWallsCommand.was:type_name -> isthmus.control.v1.GrantsSeen
-	79, // 82: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	43, // 83: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	80, // 84: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	66, // 54: isthmus.control.v1.Command.pair:type_name -> isthmus.control.v1.PairCommand
+	67, // 55: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	46, // 56: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	68, // 57: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	7,  // 58: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
+	69, // 59: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	70, // 60: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	71, // 61: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	72, // 62: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	70, // 63: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	73, // 64: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	15, // 65: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	74, // 66: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	75, // 67: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	75, // 68: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	47, // 69: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	76, // 70: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	68, // 71: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	23, // 72: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	23, // 73: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	68, // 74: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	28, // 75: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	26, // 76: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	28, // 77: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	29, // 78: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	33, // 79: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	77, // 80: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	78, // 81: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	79, // 82: isthmus.control.v1.ChangeWallsCommand.was:type_name -> isthmus.control.v1.GrantsSeen
+	80, // 83: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	43, // 84: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	81, // 85: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -4586,6 +4605,7 @@ func file_control_controlpb_command_proto_init() {
 	file_control_controlpb_schemas_proto_init()
 	file_control_controlpb_share_groups_proto_init()
 	file_control_controlpb_sharing_proto_init()
+	file_control_controlpb_standby_proto_init()
 	file_control_controlpb_table_catalog_proto_init()
 	file_control_controlpb_tables_proto_init()
 	file_control_controlpb_users_proto_init()
@@ -4642,6 +4662,7 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_Enforce)(nil),
 		(*Command_Erasure)(nil),
 		(*Command_ConfirmStop)(nil),
+		(*Command_Pair)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -2511,6 +2511,7 @@ type Share struct {
 	KmsKey        string                 `protobuf:"bytes,4,opt,name=kms_key,json=kmsKey,proto3" json:"kms_key,omitempty"` // ARN; empty: the bucket's default
 	Account       string                 `protobuf:"bytes,5,opt,name=account,proto3" json:"account,omitempty"`             // that must own the bucket, 12 digits; empty: not checked
 	Roles         []*ShareRole           `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
+	Standby       *BucketPlace           `protobuf:"bytes,7,opt,name=standby,proto3" json:"standby,omitempty"` // derived from the Pair in answers, and never stored; absent: there is no pair
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2583,6 +2584,13 @@ func (x *Share) GetAccount() string {
 func (x *Share) GetRoles() []*ShareRole {
 	if x != nil {
 		return x.Roles
+	}
+	return nil
+}
+
+func (x *Share) GetStandby() *BucketPlace {
+	if x != nil {
+		return x.Standby
 	}
 	return nil
 }
@@ -4176,6 +4184,7 @@ type WallsResponse struct {
 	// How other machines reach the control plane, as in an invitation. Only for callers who see everything.
 	Addresses     []string `protobuf:"bytes,24,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	Pin           string   `protobuf:"bytes,25,opt,name=pin,proto3" json:"pin,omitempty"`
+	Pair          *Pair    `protobuf:"bytes,26,opt,name=pair,proto3" json:"pair,omitempty"` // only for callers who see everything
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4327,6 +4336,13 @@ func (x *WallsResponse) GetPin() string {
 		return x.Pin
 	}
 	return ""
+}
+
+func (x *WallsResponse) GetPair() *Pair {
+	if x != nil {
+		return x.Pair
+	}
+	return nil
 }
 
 // ShareEncryption says how far a share is encrypted.
@@ -5271,6 +5287,7 @@ type HeartbeatRequest struct {
 	QuotaWants       *QuotaWants            `protobuf:"bytes,10,opt,name=quota_wants,json=quotaWants,proto3" json:"quota_wants,omitempty"`                    // absent: the agent keeps an equal part of all quotas
 	HeldProducers    []*HeldProducer        `protobuf:"bytes,16,rep,name=held_producers,json=heldProducers,proto3" json:"held_producers,omitempty"`           // all that the agent names at the moment
 	Certificates     []*DueCertificate      `protobuf:"bytes,24,rep,name=certificates,proto3" json:"certificates,omitempty"`                                  // all that are due at the moment
+	Standby          *StandbyCheck          `protobuf:"bytes,25,opt,name=standby,proto3" json:"standby,omitempty"`                                            // absent: the agent has not tried the second buckets that its shares have now
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -5389,6 +5406,58 @@ func (x *HeartbeatRequest) GetCertificates() []*DueCertificate {
 	return nil
 }
 
+func (x *HeartbeatRequest) GetStandby() *StandbyCheck {
+	if x != nil {
+		return x.Standby
+	}
+	return nil
+}
+
+// StandbyCheck is what an agent has found when it last tried the second buckets of its shares.
+type StandbyCheck struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Faults        []*ShareFault          `protobuf:"bytes,1,rep,name=faults,proto3" json:"faults,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandbyCheck) Reset() {
+	*x = StandbyCheck{}
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandbyCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandbyCheck) ProtoMessage() {}
+
+func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandbyCheck.ProtoReflect.Descriptor instead.
+func (*StandbyCheck) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *StandbyCheck) GetFaults() []*ShareFault {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
 // TopicsVersion counts the changes of topics. Only counts of one term can be compared.
 type TopicsVersion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5400,7 +5469,7 @@ type TopicsVersion struct {
 
 func (x *TopicsVersion) Reset() {
 	*x = TopicsVersion{}
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5412,7 +5481,7 @@ func (x *TopicsVersion) String() string {
 func (*TopicsVersion) ProtoMessage() {}
 
 func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5425,7 +5494,7 @@ func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicsVersion.ProtoReflect.Descriptor instead.
 func (*TopicsVersion) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *TopicsVersion) GetTerm() uint64 {
@@ -5454,7 +5523,7 @@ type TopicsUpdate struct {
 
 func (x *TopicsUpdate) Reset() {
 	*x = TopicsUpdate{}
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5466,7 +5535,7 @@ func (x *TopicsUpdate) String() string {
 func (*TopicsUpdate) ProtoMessage() {}
 
 func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5479,7 +5548,7 @@ func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicsUpdate.ProtoReflect.Descriptor instead.
 func (*TopicsUpdate) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *TopicsUpdate) GetVersion() *TopicsVersion {
@@ -5514,7 +5583,7 @@ type QuotaWants struct {
 
 func (x *QuotaWants) Reset() {
 	*x = QuotaWants{}
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5526,7 +5595,7 @@ func (x *QuotaWants) String() string {
 func (*QuotaWants) ProtoMessage() {}
 
 func (x *QuotaWants) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5539,7 +5608,7 @@ func (x *QuotaWants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaWants.ProtoReflect.Descriptor instead.
 func (*QuotaWants) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *QuotaWants) GetAccounts() []uint64 {
@@ -5568,7 +5637,7 @@ type ShareFault struct {
 
 func (x *ShareFault) Reset() {
 	*x = ShareFault{}
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5580,7 +5649,7 @@ func (x *ShareFault) String() string {
 func (*ShareFault) ProtoMessage() {}
 
 func (x *ShareFault) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5593,7 +5662,7 @@ func (x *ShareFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFault.ProtoReflect.Descriptor instead.
 func (*ShareFault) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ShareFault) GetShare() string {
@@ -5633,7 +5702,7 @@ type HeldProducer struct {
 
 func (x *HeldProducer) Reset() {
 	*x = HeldProducer{}
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5645,7 +5714,7 @@ func (x *HeldProducer) String() string {
 func (*HeldProducer) ProtoMessage() {}
 
 func (x *HeldProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5658,7 +5727,7 @@ func (x *HeldProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldProducer.ProtoReflect.Descriptor instead.
 func (*HeldProducer) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *HeldProducer) GetClientId() string {
@@ -5722,7 +5791,7 @@ type ShareMeter struct {
 
 func (x *ShareMeter) Reset() {
 	*x = ShareMeter{}
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5734,7 +5803,7 @@ func (x *ShareMeter) String() string {
 func (*ShareMeter) ProtoMessage() {}
 
 func (x *ShareMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5747,7 +5816,7 @@ func (x *ShareMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareMeter.ProtoReflect.Descriptor instead.
 func (*ShareMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ShareMeter) GetShare() string {
@@ -5773,7 +5842,7 @@ type MeterRequest struct {
 
 func (x *MeterRequest) Reset() {
 	*x = MeterRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5785,7 +5854,7 @@ func (x *MeterRequest) String() string {
 func (*MeterRequest) ProtoMessage() {}
 
 func (x *MeterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5798,7 +5867,7 @@ func (x *MeterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRequest.ProtoReflect.Descriptor instead.
 func (*MeterRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MeterRequest) GetSpanMs() int64 {
@@ -5820,7 +5889,7 @@ type MeterResponse struct {
 
 func (x *MeterResponse) Reset() {
 	*x = MeterResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5832,7 +5901,7 @@ func (x *MeterResponse) String() string {
 func (*MeterResponse) ProtoMessage() {}
 
 func (x *MeterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5845,7 +5914,7 @@ func (x *MeterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterResponse.ProtoReflect.Descriptor instead.
 func (*MeterResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MeterResponse) GetFrom() int64 {
@@ -5889,7 +5958,7 @@ type MeterRow struct {
 
 func (x *MeterRow) Reset() {
 	*x = MeterRow{}
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5901,7 +5970,7 @@ func (x *MeterRow) String() string {
 func (*MeterRow) ProtoMessage() {}
 
 func (x *MeterRow) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5914,7 +5983,7 @@ func (x *MeterRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRow.ProtoReflect.Descriptor instead.
 func (*MeterRow) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MeterRow) GetGroup() string {
@@ -5959,7 +6028,7 @@ type ShareStored struct {
 
 func (x *ShareStored) Reset() {
 	*x = ShareStored{}
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5971,7 +6040,7 @@ func (x *ShareStored) String() string {
 func (*ShareStored) ProtoMessage() {}
 
 func (x *ShareStored) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5984,7 +6053,7 @@ func (x *ShareStored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareStored.ProtoReflect.Descriptor instead.
 func (*ShareStored) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ShareStored) GetShare() string {
@@ -6047,7 +6116,7 @@ type HeartbeatResponse struct {
 
 func (x *HeartbeatResponse) Reset() {
 	*x = HeartbeatResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6128,7 @@ func (x *HeartbeatResponse) String() string {
 func (*HeartbeatResponse) ProtoMessage() {}
 
 func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6141,7 @@ func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatResponse.ProtoReflect.Descriptor instead.
 func (*HeartbeatResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *HeartbeatResponse) GetEnded() bool {
@@ -6204,7 +6273,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6216,7 +6285,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6229,7 +6298,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *EndSessionRequest) GetSession() uint64 {
@@ -6254,7 +6323,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6266,7 +6335,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6279,7 +6348,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
 }
 
 type BucketTokenRequest struct {
@@ -6293,7 +6362,7 @@ type BucketTokenRequest struct {
 
 func (x *BucketTokenRequest) Reset() {
 	*x = BucketTokenRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6305,7 +6374,7 @@ func (x *BucketTokenRequest) String() string {
 func (*BucketTokenRequest) ProtoMessage() {}
 
 func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6318,7 +6387,7 @@ func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenRequest.ProtoReflect.Descriptor instead.
 func (*BucketTokenRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BucketTokenRequest) GetSession() uint64 {
@@ -6352,7 +6421,7 @@ type BucketTokenResponse struct {
 
 func (x *BucketTokenResponse) Reset() {
 	*x = BucketTokenResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6364,7 +6433,7 @@ func (x *BucketTokenResponse) String() string {
 func (*BucketTokenResponse) ProtoMessage() {}
 
 func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6377,7 +6446,7 @@ func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenResponse.ProtoReflect.Descriptor instead.
 func (*BucketTokenResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *BucketTokenResponse) GetToken() string {
@@ -6415,7 +6484,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6427,7 +6496,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6440,7 +6509,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallRequest) GetSession() uint64 {
@@ -6549,7 +6618,7 @@ type CallId struct {
 
 func (x *CallId) Reset() {
 	*x = CallId{}
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6561,7 +6630,7 @@ func (x *CallId) String() string {
 func (*CallId) ProtoMessage() {}
 
 func (x *CallId) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6574,7 +6643,7 @@ func (x *CallId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallId.ProtoReflect.Descriptor instead.
 func (*CallId) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CallId) GetCaller() uint64 {
@@ -6623,7 +6692,7 @@ type Moment struct {
 
 func (x *Moment) Reset() {
 	*x = Moment{}
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6635,7 +6704,7 @@ func (x *Moment) String() string {
 func (*Moment) ProtoMessage() {}
 
 func (x *Moment) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6648,7 +6717,7 @@ func (x *Moment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Moment.ProtoReflect.Descriptor instead.
 func (*Moment) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Moment) GetTerm() uint64 {
@@ -6676,7 +6745,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6688,7 +6757,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6701,7 +6770,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CallResponse) GetBody() []byte {
@@ -6736,7 +6805,7 @@ type ProducerEpoch struct {
 
 func (x *ProducerEpoch) Reset() {
 	*x = ProducerEpoch{}
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6748,7 +6817,7 @@ func (x *ProducerEpoch) String() string {
 func (*ProducerEpoch) ProtoMessage() {}
 
 func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6761,7 +6830,7 @@ func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerEpoch.ProtoReflect.Descriptor instead.
 func (*ProducerEpoch) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ProducerEpoch) GetProducerId() int64 {
@@ -6787,7 +6856,7 @@ type CallAllRequest struct {
 
 func (x *CallAllRequest) Reset() {
 	*x = CallAllRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6799,7 +6868,7 @@ func (x *CallAllRequest) String() string {
 func (*CallAllRequest) ProtoMessage() {}
 
 func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6812,7 +6881,7 @@ func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllRequest.ProtoReflect.Descriptor instead.
 func (*CallAllRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallAllRequest) GetCalls() []*CallRequest {
@@ -6831,7 +6900,7 @@ type CallAllResponse struct {
 
 func (x *CallAllResponse) Reset() {
 	*x = CallAllResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6843,7 +6912,7 @@ func (x *CallAllResponse) String() string {
 func (*CallAllResponse) ProtoMessage() {}
 
 func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6856,7 +6925,7 @@ func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllResponse.ProtoReflect.Descriptor instead.
 func (*CallAllResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CallAllResponse) GetAnswers() []*CallResponse {
@@ -6874,7 +6943,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6886,7 +6955,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6899,7 +6968,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
 }
 
 type StatusResponse struct {
@@ -6930,14 +6999,15 @@ type StatusResponse struct {
 	Partial         bool                   `protobuf:"varint,32,opt,name=partial,proto3" json:"partial,omitempty"`  // the caller may not see all agents
 	Findings        []*Finding             `protobuf:"bytes,40,rep,name=findings,proto3" json:"findings,omitempty"` // what warnings has as lines. Version 0.6 sends only those
 	// Where a diskless leader writes the end of its log now: the ARN of a table, or "bucket". Empty from other nodes, and if partial.
-	LogEnd        string `protobuf:"bytes,43,opt,name=log_end,json=logEnd,proto3" json:"log_end,omitempty"`
+	LogEnd        string         `protobuf:"bytes,43,opt,name=log_end,json=logEnd,proto3" json:"log_end,omitempty"`
+	Standby       *StandbyStatus `protobuf:"bytes,44,opt,name=standby,proto3" json:"standby,omitempty"` // absent: there is no pair, or partial
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6949,7 +7019,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6962,7 +7032,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -7147,6 +7217,13 @@ func (x *StatusResponse) GetLogEnd() string {
 	return ""
 }
 
+func (x *StatusResponse) GetStandby() *StandbyStatus {
+	if x != nil {
+		return x.Standby
+	}
+	return nil
+}
+
 // Throughput is a rate per second, averaged over the last 10 seconds.
 type Throughput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7160,7 +7237,7 @@ type Throughput struct {
 
 func (x *Throughput) Reset() {
 	*x = Throughput{}
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7172,7 +7249,7 @@ func (x *Throughput) String() string {
 func (*Throughput) ProtoMessage() {}
 
 func (x *Throughput) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7185,7 +7262,7 @@ func (x *Throughput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throughput.ProtoReflect.Descriptor instead.
 func (*Throughput) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Throughput) GetBytesIn() int64 {
@@ -7226,7 +7303,7 @@ type ActivityRequest struct {
 
 func (x *ActivityRequest) Reset() {
 	*x = ActivityRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7238,7 +7315,7 @@ func (x *ActivityRequest) String() string {
 func (*ActivityRequest) ProtoMessage() {}
 
 func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7251,7 +7328,7 @@ func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
 func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ActivityRequest) GetTopics() int32 {
@@ -7279,7 +7356,7 @@ type ActivityResponse struct {
 
 func (x *ActivityResponse) Reset() {
 	*x = ActivityResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7291,7 +7368,7 @@ func (x *ActivityResponse) String() string {
 func (*ActivityResponse) ProtoMessage() {}
 
 func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7304,7 +7381,7 @@ func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
 func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ActivityResponse) GetTopics() []*TopicActivity {
@@ -7341,7 +7418,7 @@ type TopicActivity struct {
 
 func (x *TopicActivity) Reset() {
 	*x = TopicActivity{}
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7353,7 +7430,7 @@ func (x *TopicActivity) String() string {
 func (*TopicActivity) ProtoMessage() {}
 
 func (x *TopicActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7366,7 +7443,7 @@ func (x *TopicActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicActivity.ProtoReflect.Descriptor instead.
 func (*TopicActivity) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TopicActivity) GetName() string {
@@ -7419,7 +7496,7 @@ type ConsumerGroupLag struct {
 
 func (x *ConsumerGroupLag) Reset() {
 	*x = ConsumerGroupLag{}
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7431,7 +7508,7 @@ func (x *ConsumerGroupLag) String() string {
 func (*ConsumerGroupLag) ProtoMessage() {}
 
 func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7444,7 +7521,7 @@ func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroupLag.ProtoReflect.Descriptor instead.
 func (*ConsumerGroupLag) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ConsumerGroupLag) GetName() string {
@@ -7503,7 +7580,7 @@ type ControlNode struct {
 
 func (x *ControlNode) Reset() {
 	*x = ControlNode{}
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7515,7 +7592,7 @@ func (x *ControlNode) String() string {
 func (*ControlNode) ProtoMessage() {}
 
 func (x *ControlNode) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7528,7 +7605,7 @@ func (x *ControlNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlNode.ProtoReflect.Descriptor instead.
 func (*ControlNode) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ControlNode) GetId() string {
@@ -7579,7 +7656,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7591,7 +7668,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7604,7 +7681,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -7654,7 +7731,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7666,7 +7743,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7679,7 +7756,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *JoinResponse) GetClusterId() string {
@@ -7728,7 +7805,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7740,7 +7817,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7753,7 +7830,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *MeetRequest) GetRaftId() string {
@@ -7838,7 +7915,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7850,7 +7927,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7863,7 +7940,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *MeetResponse) GetHighest() uint64 {
@@ -7902,7 +7979,7 @@ type TestLinksRequest struct {
 
 func (x *TestLinksRequest) Reset() {
 	*x = TestLinksRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7914,7 +7991,7 @@ func (x *TestLinksRequest) String() string {
 func (*TestLinksRequest) ProtoMessage() {}
 
 func (x *TestLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7927,7 +8004,7 @@ func (x *TestLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestLinksRequest.ProtoReflect.Descriptor instead.
 func (*TestLinksRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
 }
 
 type TestLinksResponse struct {
@@ -7941,7 +8018,7 @@ type TestLinksResponse struct {
 
 func (x *TestLinksResponse) Reset() {
 	*x = TestLinksResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7953,7 +8030,7 @@ func (x *TestLinksResponse) String() string {
 func (*TestLinksResponse) ProtoMessage() {}
 
 func (x *TestLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7966,7 +8043,7 @@ func (x *TestLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestLinksResponse.ProtoReflect.Descriptor instead.
 func (*TestLinksResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TestLinksResponse) GetBucket() bool {
@@ -7998,7 +8075,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8010,7 +8087,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8023,7 +8100,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
 }
 
 type ConfirmResponse struct {
@@ -8035,7 +8112,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8047,7 +8124,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8060,7 +8137,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ConfirmResponse) GetIndex() uint64 {
@@ -8080,7 +8157,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8092,7 +8169,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8105,7 +8182,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *InviteRequest) GetNode() string {
@@ -8132,7 +8209,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8144,7 +8221,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8157,7 +8234,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *InviteResponse) GetToken() string {
@@ -8183,7 +8260,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8195,7 +8272,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8208,7 +8285,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RemoveNodeRequest) GetNode() string {
@@ -8226,7 +8303,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8238,7 +8315,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8251,7 +8328,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
 }
 
 type TransferRequest struct {
@@ -8263,7 +8340,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8275,7 +8352,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8288,7 +8365,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -8307,7 +8384,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8319,7 +8396,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8332,7 +8409,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TransferResponse) GetLeader() string {
@@ -8355,7 +8432,7 @@ type ShareGarbage struct {
 
 func (x *ShareGarbage) Reset() {
 	*x = ShareGarbage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8367,7 +8444,7 @@ func (x *ShareGarbage) String() string {
 func (*ShareGarbage) ProtoMessage() {}
 
 func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8380,7 +8457,7 @@ func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareGarbage.ProtoReflect.Descriptor instead.
 func (*ShareGarbage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ShareGarbage) GetShare() string {
@@ -8420,7 +8497,7 @@ type ObjectsRequest struct {
 
 func (x *ObjectsRequest) Reset() {
 	*x = ObjectsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8432,7 +8509,7 @@ func (x *ObjectsRequest) String() string {
 func (*ObjectsRequest) ProtoMessage() {}
 
 func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8445,7 +8522,7 @@ func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsRequest.ProtoReflect.Descriptor instead.
 func (*ObjectsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ObjectsRequest) GetShare() string {
@@ -8466,7 +8543,7 @@ type ObjectsResponse struct {
 
 func (x *ObjectsResponse) Reset() {
 	*x = ObjectsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8478,7 +8555,7 @@ func (x *ObjectsResponse) String() string {
 func (*ObjectsResponse) ProtoMessage() {}
 
 func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8491,7 +8568,7 @@ func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsResponse.ProtoReflect.Descriptor instead.
 func (*ObjectsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ObjectsResponse) GetLive() []string {
@@ -8516,7 +8593,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8528,7 +8605,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8541,7 +8618,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
 }
 
 // BackupResponse has the next part of a backup.
@@ -8554,7 +8631,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8566,7 +8643,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8579,7 +8656,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -8600,7 +8677,7 @@ type StoppedGroup struct {
 
 func (x *StoppedGroup) Reset() {
 	*x = StoppedGroup{}
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8612,7 +8689,7 @@ func (x *StoppedGroup) String() string {
 func (*StoppedGroup) ProtoMessage() {}
 
 func (x *StoppedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8625,7 +8702,7 @@ func (x *StoppedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoppedGroup.ProtoReflect.Descriptor instead.
 func (*StoppedGroup) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *StoppedGroup) GetGroup() string {
@@ -8651,7 +8728,7 @@ type ConfirmStopRequest struct {
 
 func (x *ConfirmStopRequest) Reset() {
 	*x = ConfirmStopRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8663,7 +8740,7 @@ func (x *ConfirmStopRequest) String() string {
 func (*ConfirmStopRequest) ProtoMessage() {}
 
 func (x *ConfirmStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8676,7 +8753,7 @@ func (x *ConfirmStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmStopRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmStopRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ConfirmStopRequest) GetGroup() string {
@@ -8697,7 +8774,7 @@ type ConfirmStopResponse struct {
 
 func (x *ConfirmStopResponse) Reset() {
 	*x = ConfirmStopResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8709,7 +8786,7 @@ func (x *ConfirmStopResponse) String() string {
 func (*ConfirmStopResponse) ProtoMessage() {}
 
 func (x *ConfirmStopResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8722,7 +8799,7 @@ func (x *ConfirmStopResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmStopResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmStopResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ConfirmStopResponse) GetError() int32 {
@@ -8755,7 +8832,7 @@ type ConfirmClockRequest struct {
 
 func (x *ConfirmClockRequest) Reset() {
 	*x = ConfirmClockRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8767,7 +8844,7 @@ func (x *ConfirmClockRequest) String() string {
 func (*ConfirmClockRequest) ProtoMessage() {}
 
 func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8780,7 +8857,7 @@ func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClockRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ConfirmClockRequest) GetSession() uint64 {
@@ -8799,7 +8876,7 @@ type ConfirmClockResponse struct {
 
 func (x *ConfirmClockResponse) Reset() {
 	*x = ConfirmClockResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8811,7 +8888,7 @@ func (x *ConfirmClockResponse) String() string {
 func (*ConfirmClockResponse) ProtoMessage() {}
 
 func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8824,7 +8901,7 @@ func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClockResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ConfirmClockResponse) GetTime() int64 {
@@ -8854,7 +8931,7 @@ type AgentStatus struct {
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8866,7 +8943,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8879,7 +8956,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *AgentStatus) GetAgent() string {
@@ -8980,7 +9057,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8992,7 +9069,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9005,7 +9082,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *LeaseRequest) GetSession() uint64 {
@@ -9066,7 +9143,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9078,7 +9155,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9091,7 +9168,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *LeaseResponse) GetTask() uint64 {
@@ -9168,7 +9245,7 @@ type CompactionRun struct {
 
 func (x *CompactionRun) Reset() {
 	*x = CompactionRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9180,7 +9257,7 @@ func (x *CompactionRun) String() string {
 func (*CompactionRun) ProtoMessage() {}
 
 func (x *CompactionRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9193,7 +9270,7 @@ func (x *CompactionRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactionRun.ProtoReflect.Descriptor instead.
 func (*CompactionRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *CompactionRun) GetPartition() *Partition {
@@ -9258,7 +9335,7 @@ type NamedOffsets struct {
 
 func (x *NamedOffsets) Reset() {
 	*x = NamedOffsets{}
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9270,7 +9347,7 @@ func (x *NamedOffsets) String() string {
 func (*NamedOffsets) ProtoMessage() {}
 
 func (x *NamedOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9283,7 +9360,7 @@ func (x *NamedOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedOffsets.ProtoReflect.Descriptor instead.
 func (*NamedOffsets) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *NamedOffsets) GetErasure() uint64 {
@@ -9327,7 +9404,7 @@ type ErasedRecords struct {
 
 func (x *ErasedRecords) Reset() {
 	*x = ErasedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9339,7 +9416,7 @@ func (x *ErasedRecords) String() string {
 func (*ErasedRecords) ProtoMessage() {}
 
 func (x *ErasedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9352,7 +9429,7 @@ func (x *ErasedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasedRecords.ProtoReflect.Descriptor instead.
 func (*ErasedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ErasedRecords) GetErasure() uint64 {
@@ -9395,7 +9472,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9407,7 +9484,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9420,7 +9497,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -9461,7 +9538,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9473,7 +9550,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9486,7 +9563,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ReportResponse) GetOver() bool {
@@ -9522,7 +9599,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9534,7 +9611,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9547,7 +9624,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *FinishRequest) GetSession() uint64 {
@@ -9638,7 +9715,7 @@ type Uncompacted struct {
 
 func (x *Uncompacted) Reset() {
 	*x = Uncompacted{}
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9650,7 +9727,7 @@ func (x *Uncompacted) String() string {
 func (*Uncompacted) ProtoMessage() {}
 
 func (x *Uncompacted) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9663,7 +9740,7 @@ func (x *Uncompacted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uncompacted.ProtoReflect.Descriptor instead.
 func (*Uncompacted) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Uncompacted) GetPartition() *Partition {
@@ -9694,7 +9771,7 @@ type CompactedPartition struct {
 
 func (x *CompactedPartition) Reset() {
 	*x = CompactedPartition{}
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9706,7 +9783,7 @@ func (x *CompactedPartition) String() string {
 func (*CompactedPartition) ProtoMessage() {}
 
 func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9719,7 +9796,7 @@ func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedPartition.ProtoReflect.Descriptor instead.
 func (*CompactedPartition) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *CompactedPartition) GetPartition() *Partition {
@@ -9762,7 +9839,7 @@ type CompactedObject struct {
 
 func (x *CompactedObject) Reset() {
 	*x = CompactedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9774,7 +9851,7 @@ func (x *CompactedObject) String() string {
 func (*CompactedObject) ProtoMessage() {}
 
 func (x *CompactedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9787,7 +9864,7 @@ func (x *CompactedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedObject.ProtoReflect.Descriptor instead.
 func (*CompactedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *CompactedObject) GetNonce() []byte {
@@ -9831,7 +9908,7 @@ type CompactedRange struct {
 
 func (x *CompactedRange) Reset() {
 	*x = CompactedRange{}
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9843,7 +9920,7 @@ func (x *CompactedRange) String() string {
 func (*CompactedRange) ProtoMessage() {}
 
 func (x *CompactedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9856,7 +9933,7 @@ func (x *CompactedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedRange.ProtoReflect.Descriptor instead.
 func (*CompactedRange) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *CompactedRange) GetPartition() *Partition {
@@ -9948,7 +10025,7 @@ type DamagedExtent struct {
 
 func (x *DamagedExtent) Reset() {
 	*x = DamagedExtent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9960,7 +10037,7 @@ func (x *DamagedExtent) String() string {
 func (*DamagedExtent) ProtoMessage() {}
 
 func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9973,7 +10050,7 @@ func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedExtent.ProtoReflect.Descriptor instead.
 func (*DamagedExtent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *DamagedExtent) GetPartition() *Partition {
@@ -10007,7 +10084,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10019,7 +10096,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10032,7 +10109,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *FinishResponse) GetOver() bool {
@@ -10061,7 +10138,7 @@ type IndexEntry struct {
 
 func (x *IndexEntry) Reset() {
 	*x = IndexEntry{}
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10073,7 +10150,7 @@ func (x *IndexEntry) String() string {
 func (*IndexEntry) ProtoMessage() {}
 
 func (x *IndexEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10086,7 +10163,7 @@ func (x *IndexEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
 func (*IndexEntry) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *IndexEntry) GetPartition() *Partition {
@@ -10121,7 +10198,7 @@ type UnreadableRequest struct {
 
 func (x *UnreadableRequest) Reset() {
 	*x = UnreadableRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10133,7 +10210,7 @@ func (x *UnreadableRequest) String() string {
 func (*UnreadableRequest) ProtoMessage() {}
 
 func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10146,7 +10223,7 @@ func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
 func (*UnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *UnreadableRequest) GetSession() uint64 {
@@ -10178,7 +10255,7 @@ type UnreadableResponse struct {
 
 func (x *UnreadableResponse) Reset() {
 	*x = UnreadableResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10190,7 +10267,7 @@ func (x *UnreadableResponse) String() string {
 func (*UnreadableResponse) ProtoMessage() {}
 
 func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10203,7 +10280,7 @@ func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
 func (*UnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
 }
 
 type UncheckedRequest struct {
@@ -10216,7 +10293,7 @@ type UncheckedRequest struct {
 
 func (x *UncheckedRequest) Reset() {
 	*x = UncheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10228,7 +10305,7 @@ func (x *UncheckedRequest) String() string {
 func (*UncheckedRequest) ProtoMessage() {}
 
 func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10241,7 +10318,7 @@ func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
 func (*UncheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *UncheckedRequest) GetSession() uint64 {
@@ -10268,7 +10345,7 @@ type UncheckedResponse struct {
 
 func (x *UncheckedResponse) Reset() {
 	*x = UncheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10280,7 +10357,7 @@ func (x *UncheckedResponse) String() string {
 func (*UncheckedResponse) ProtoMessage() {}
 
 func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10293,7 +10370,7 @@ func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
 func (*UncheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *UncheckedResponse) GetObjects() []*Object {
@@ -10322,7 +10399,7 @@ type CheckedRequest struct {
 
 func (x *CheckedRequest) Reset() {
 	*x = CheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10334,7 +10411,7 @@ func (x *CheckedRequest) String() string {
 func (*CheckedRequest) ProtoMessage() {}
 
 func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10347,7 +10424,7 @@ func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
 func (*CheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *CheckedRequest) GetSession() uint64 {
@@ -10390,7 +10467,7 @@ type CheckedObject struct {
 
 func (x *CheckedObject) Reset() {
 	*x = CheckedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10402,7 +10479,7 @@ func (x *CheckedObject) String() string {
 func (*CheckedObject) ProtoMessage() {}
 
 func (x *CheckedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10415,7 +10492,7 @@ func (x *CheckedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
 func (*CheckedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *CheckedObject) GetSlot() uint32 {
@@ -10447,7 +10524,7 @@ type CheckedResponse struct {
 
 func (x *CheckedResponse) Reset() {
 	*x = CheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10459,7 +10536,7 @@ func (x *CheckedResponse) String() string {
 func (*CheckedResponse) ProtoMessage() {}
 
 func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10472,7 +10549,7 @@ func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
 func (*CheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
 }
 
 type EntriesRequest struct {
@@ -10487,7 +10564,7 @@ type EntriesRequest struct {
 
 func (x *EntriesRequest) Reset() {
 	*x = EntriesRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[136]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10499,7 +10576,7 @@ func (x *EntriesRequest) String() string {
 func (*EntriesRequest) ProtoMessage() {}
 
 func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[136]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10512,7 +10589,7 @@ func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
 func (*EntriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *EntriesRequest) GetShare() string {
@@ -10554,7 +10631,7 @@ type EntriesResponse struct {
 
 func (x *EntriesResponse) Reset() {
 	*x = EntriesResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[137]
+	mi := &file_control_controlpb_control_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10566,7 +10643,7 @@ func (x *EntriesResponse) String() string {
 func (*EntriesResponse) ProtoMessage() {}
 
 func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[137]
+	mi := &file_control_controlpb_control_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10579,7 +10656,7 @@ func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
 func (*EntriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *EntriesResponse) GetObjects() []*Object {
@@ -10619,7 +10696,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[138]
+	mi := &file_control_controlpb_control_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10631,7 +10708,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[138]
+	mi := &file_control_controlpb_control_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10644,7 +10721,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{138}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *EntryRun) GetTopic() string {
@@ -10709,7 +10786,7 @@ type SkipRequest struct {
 
 func (x *SkipRequest) Reset() {
 	*x = SkipRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[139]
+	mi := &file_control_controlpb_control_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10721,7 +10798,7 @@ func (x *SkipRequest) String() string {
 func (*SkipRequest) ProtoMessage() {}
 
 func (x *SkipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[139]
+	mi := &file_control_controlpb_control_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10734,7 +10811,7 @@ func (x *SkipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
 func (*SkipRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{139}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *SkipRequest) GetShare() string {
@@ -10783,7 +10860,7 @@ type SkipResponse struct {
 
 func (x *SkipResponse) Reset() {
 	*x = SkipResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[140]
+	mi := &file_control_controlpb_control_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10795,7 +10872,7 @@ func (x *SkipResponse) String() string {
 func (*SkipResponse) ProtoMessage() {}
 
 func (x *SkipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[140]
+	mi := &file_control_controlpb_control_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10808,7 +10885,7 @@ func (x *SkipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
 func (*SkipResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{140}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *SkipResponse) GetError() int32 {
@@ -10843,7 +10920,7 @@ type SkippedRecords struct {
 
 func (x *SkippedRecords) Reset() {
 	*x = SkippedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[141]
+	mi := &file_control_controlpb_control_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10855,7 +10932,7 @@ func (x *SkippedRecords) String() string {
 func (*SkippedRecords) ProtoMessage() {}
 
 func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[141]
+	mi := &file_control_controlpb_control_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10868,7 +10945,7 @@ func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
 func (*SkippedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{141}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *SkippedRecords) GetTopicId() []byte {
@@ -10893,7 +10970,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[142]
+	mi := &file_control_controlpb_control_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10905,7 +10982,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[142]
+	mi := &file_control_controlpb_control_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10918,7 +10995,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{142}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{143}
 }
 
 type ListDeletedResponse struct {
@@ -10930,7 +11007,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[143]
+	mi := &file_control_controlpb_control_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10942,7 +11019,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[143]
+	mi := &file_control_controlpb_control_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10955,7 +11032,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{143}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -10981,7 +11058,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[144]
+	mi := &file_control_controlpb_control_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10993,7 +11070,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[144]
+	mi := &file_control_controlpb_control_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11006,7 +11083,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{144}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -11075,7 +11152,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[145]
+	mi := &file_control_controlpb_control_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11087,7 +11164,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[145]
+	mi := &file_control_controlpb_control_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11100,7 +11177,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{145}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -11127,7 +11204,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[146]
+	mi := &file_control_controlpb_control_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11139,7 +11216,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[146]
+	mi := &file_control_controlpb_control_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11152,7 +11229,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{146}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -11178,7 +11255,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[147]
+	mi := &file_control_controlpb_control_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11190,7 +11267,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[147]
+	mi := &file_control_controlpb_control_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11203,7 +11280,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{147}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -11223,7 +11300,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[148]
+	mi := &file_control_controlpb_control_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11235,7 +11312,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[148]
+	mi := &file_control_controlpb_control_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11248,7 +11325,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{148}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -11269,7 +11346,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1econtrol/controlpb/expiry.proto\x1a control/controlpb/findings.proto\x1a\"control/controlpb/suspension.proto\x1a\x1fcontrol/controlpb/traffic.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\x80\x03\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1econtrol/controlpb/expiry.proto\x1a control/controlpb/findings.proto\x1a\x1fcontrol/controlpb/standby.proto\x1a\"control/controlpb/suspension.proto\x1a\x1fcontrol/controlpb/traffic.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\x80\x03\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -11484,14 +11561,15 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"GossipKeys\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x12\n" +
 	"\x04keys\x18\x02 \x03(\fR\x04keys\x12+\n" +
-	"\x11least_certificate\x18\x03 \x01(\x04R\x10leastCertificate\"\xb3\x01\n" +
+	"\x11least_certificate\x18\x03 \x01(\x04R\x10leastCertificate\"\xee\x01\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06bucket\x18\x02 \x01(\tR\x06bucket\x12\x16\n" +
 	"\x06region\x18\x03 \x01(\tR\x06region\x12\x17\n" +
 	"\akms_key\x18\x04 \x01(\tR\x06kmsKey\x12\x18\n" +
 	"\aaccount\x18\x05 \x01(\tR\aaccount\x123\n" +
-	"\x05roles\x18\x06 \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\x05roles\"\x89\x01\n" +
+	"\x05roles\x18\x06 \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\x05roles\x129\n" +
+	"\astandby\x18\a \x01(\v2\x1f.isthmus.control.v1.BucketPlaceR\astandby\"\x89\x01\n" +
 	"\tShareRole\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x19\n" +
@@ -11628,7 +11706,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"1\n" +
 	"\fWallsRequest\x12!\n" +
-	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xa9\x06\n" +
+	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xd7\x06\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -11653,7 +11731,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"encryption\x12\x1a\n" +
 	"\bencrypts\x18\x10 \x01(\bR\bencrypts\x12\x1c\n" +
 	"\taddresses\x18\x18 \x03(\tR\taddresses\x12\x10\n" +
-	"\x03pin\x18\x19 \x01(\tR\x03pinJ\x04\b\b\x10\t\"\xb0\x02\n" +
+	"\x03pin\x18\x19 \x01(\tR\x03pin\x12,\n" +
+	"\x04pair\x18\x1a \x01(\v2\x18.isthmus.control.v1.PairR\x04pairJ\x04\b\b\x10\t\"\xb0\x02\n" +
 	"\x0fShareEncryption\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x1c\n" +
 	"\tencrypted\x18\x02 \x01(\bR\tencrypted\x12(\n" +
@@ -11738,7 +11817,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05Usage\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\x03R\arecords\"\x97\x05\n" +
+	"\arecords\x18\x03 \x01(\x03R\arecords\"\xd3\x05\n" +
 	"\x10HeartbeatRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1d\n" +
 	"\n" +
@@ -11754,7 +11833,10 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	" \x01(\v2\x1e.isthmus.control.v1.QuotaWantsR\n" +
 	"quotaWants\x12G\n" +
 	"\x0eheld_producers\x18\x10 \x03(\v2 .isthmus.control.v1.HeldProducerR\rheldProducers\x12F\n" +
-	"\fcertificates\x18\x18 \x03(\v2\".isthmus.control.v1.DueCertificateR\fcertificates\"=\n" +
+	"\fcertificates\x18\x18 \x03(\v2\".isthmus.control.v1.DueCertificateR\fcertificates\x12:\n" +
+	"\astandby\x18\x19 \x01(\v2 .isthmus.control.v1.StandbyCheckR\astandby\"F\n" +
+	"\fStandbyCheck\x126\n" +
+	"\x06faults\x18\x01 \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\"=\n" +
 	"\rTopicsVersion\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\"\x9c\x01\n" +
@@ -11872,7 +11954,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x03(\v2\x1f.isthmus.control.v1.CallRequestR\x05calls\"M\n" +
 	"\x0fCallAllResponse\x12:\n" +
 	"\aanswers\x18\x01 \x03(\v2 .isthmus.control.v1.CallResponseR\aanswers\"\x0f\n" +
-	"\rStatusRequest\"\xe6\a\n" +
+	"\rStatusRequest\"\xa3\b\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -11906,7 +11988,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0estopped_groups\x18* \x03(\v2 .isthmus.control.v1.StoppedGroupR\rstoppedGroups\x12\x18\n" +
 	"\apartial\x18  \x01(\bR\apartial\x127\n" +
 	"\bfindings\x18( \x03(\v2\x1b.isthmus.control.v1.FindingR\bfindings\x12\x17\n" +
-	"\alog_end\x18+ \x01(\tR\x06logEndJ\x04\b\x15\x10\x16J\x04\b\x1f\x10 \"\x84\x01\n" +
+	"\alog_end\x18+ \x01(\tR\x06logEnd\x12;\n" +
+	"\astandby\x18, \x01(\v2!.isthmus.control.v1.StandbyStatusR\astandbyJ\x04\b\x15\x10\x16J\x04\b\x1f\x10 \"\x84\x01\n" +
 	"\n" +
 	"Throughput\x12\x19\n" +
 	"\bbytes_in\x18\x01 \x01(\x03R\abytesIn\x12\x1b\n" +
@@ -12300,7 +12383,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 151)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 152)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -12363,122 +12446,126 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*AuthenticateResponse)(nil), // 58: isthmus.control.v1.AuthenticateResponse
 	(*Usage)(nil),                // 59: isthmus.control.v1.Usage
 	(*HeartbeatRequest)(nil),     // 60: isthmus.control.v1.HeartbeatRequest
-	(*TopicsVersion)(nil),        // 61: isthmus.control.v1.TopicsVersion
-	(*TopicsUpdate)(nil),         // 62: isthmus.control.v1.TopicsUpdate
-	(*QuotaWants)(nil),           // 63: isthmus.control.v1.QuotaWants
-	(*ShareFault)(nil),           // 64: isthmus.control.v1.ShareFault
-	(*HeldProducer)(nil),         // 65: isthmus.control.v1.HeldProducer
-	(*ShareMeter)(nil),           // 66: isthmus.control.v1.ShareMeter
-	(*MeterRequest)(nil),         // 67: isthmus.control.v1.MeterRequest
-	(*MeterResponse)(nil),        // 68: isthmus.control.v1.MeterResponse
-	(*MeterRow)(nil),             // 69: isthmus.control.v1.MeterRow
-	(*ShareStored)(nil),          // 70: isthmus.control.v1.ShareStored
-	(*HeartbeatResponse)(nil),    // 71: isthmus.control.v1.HeartbeatResponse
-	(*EndSessionRequest)(nil),    // 72: isthmus.control.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),   // 73: isthmus.control.v1.EndSessionResponse
-	(*BucketTokenRequest)(nil),   // 74: isthmus.control.v1.BucketTokenRequest
-	(*BucketTokenResponse)(nil),  // 75: isthmus.control.v1.BucketTokenResponse
-	(*CallRequest)(nil),          // 76: isthmus.control.v1.CallRequest
-	(*CallId)(nil),               // 77: isthmus.control.v1.CallId
-	(*Moment)(nil),               // 78: isthmus.control.v1.Moment
-	(*CallResponse)(nil),         // 79: isthmus.control.v1.CallResponse
-	(*ProducerEpoch)(nil),        // 80: isthmus.control.v1.ProducerEpoch
-	(*CallAllRequest)(nil),       // 81: isthmus.control.v1.CallAllRequest
-	(*CallAllResponse)(nil),      // 82: isthmus.control.v1.CallAllResponse
-	(*StatusRequest)(nil),        // 83: isthmus.control.v1.StatusRequest
-	(*StatusResponse)(nil),       // 84: isthmus.control.v1.StatusResponse
-	(*Throughput)(nil),           // 85: isthmus.control.v1.Throughput
-	(*ActivityRequest)(nil),      // 86: isthmus.control.v1.ActivityRequest
-	(*ActivityResponse)(nil),     // 87: isthmus.control.v1.ActivityResponse
-	(*TopicActivity)(nil),        // 88: isthmus.control.v1.TopicActivity
-	(*ConsumerGroupLag)(nil),     // 89: isthmus.control.v1.ConsumerGroupLag
-	(*ControlNode)(nil),          // 90: isthmus.control.v1.ControlNode
-	(*JoinRequest)(nil),          // 91: isthmus.control.v1.JoinRequest
-	(*JoinResponse)(nil),         // 92: isthmus.control.v1.JoinResponse
-	(*MeetRequest)(nil),          // 93: isthmus.control.v1.MeetRequest
-	(*MeetResponse)(nil),         // 94: isthmus.control.v1.MeetResponse
-	(*TestLinksRequest)(nil),     // 95: isthmus.control.v1.TestLinksRequest
-	(*TestLinksResponse)(nil),    // 96: isthmus.control.v1.TestLinksResponse
-	(*ConfirmRequest)(nil),       // 97: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 98: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 99: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 100: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 101: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 102: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 103: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 104: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 105: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 106: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 107: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 108: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 109: isthmus.control.v1.BackupResponse
-	(*StoppedGroup)(nil),         // 110: isthmus.control.v1.StoppedGroup
-	(*ConfirmStopRequest)(nil),   // 111: isthmus.control.v1.ConfirmStopRequest
-	(*ConfirmStopResponse)(nil),  // 112: isthmus.control.v1.ConfirmStopResponse
-	(*ConfirmClockRequest)(nil),  // 113: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 114: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 115: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 116: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 117: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 118: isthmus.control.v1.CompactionRun
-	(*NamedOffsets)(nil),         // 119: isthmus.control.v1.NamedOffsets
-	(*ErasedRecords)(nil),        // 120: isthmus.control.v1.ErasedRecords
-	(*ReportRequest)(nil),        // 121: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 122: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 123: isthmus.control.v1.FinishRequest
-	(*Uncompacted)(nil),          // 124: isthmus.control.v1.Uncompacted
-	(*CompactedPartition)(nil),   // 125: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 126: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 127: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 128: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 129: isthmus.control.v1.FinishResponse
-	(*IndexEntry)(nil),           // 130: isthmus.control.v1.IndexEntry
-	(*UnreadableRequest)(nil),    // 131: isthmus.control.v1.UnreadableRequest
-	(*UnreadableResponse)(nil),   // 132: isthmus.control.v1.UnreadableResponse
-	(*UncheckedRequest)(nil),     // 133: isthmus.control.v1.UncheckedRequest
-	(*UncheckedResponse)(nil),    // 134: isthmus.control.v1.UncheckedResponse
-	(*CheckedRequest)(nil),       // 135: isthmus.control.v1.CheckedRequest
-	(*CheckedObject)(nil),        // 136: isthmus.control.v1.CheckedObject
-	(*CheckedResponse)(nil),      // 137: isthmus.control.v1.CheckedResponse
-	(*EntriesRequest)(nil),       // 138: isthmus.control.v1.EntriesRequest
-	(*EntriesResponse)(nil),      // 139: isthmus.control.v1.EntriesResponse
-	(*EntryRun)(nil),             // 140: isthmus.control.v1.EntryRun
-	(*SkipRequest)(nil),          // 141: isthmus.control.v1.SkipRequest
-	(*SkipResponse)(nil),         // 142: isthmus.control.v1.SkipResponse
-	(*SkippedRecords)(nil),       // 143: isthmus.control.v1.SkippedRecords
-	(*ListDeletedRequest)(nil),   // 144: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 145: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 146: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 147: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 148: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 149: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 150: isthmus.control.v1.PurgeResponse
-	nil,                          // 151: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 152: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*schemapb.Noted)(nil),       // 153: isthmus.schema.v1.Noted
-	(*mirrorpb.Span)(nil),        // 154: isthmus.mirror.v1.Span
-	(*ListenerReport)(nil),       // 155: isthmus.control.v1.ListenerReport
-	(*Budgets)(nil),              // 156: isthmus.control.v1.Budgets
-	(*Suspension)(nil),           // 157: isthmus.control.v1.Suspension
-	(*UsersReport)(nil),          // 158: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 159: isthmus.control.v1.AclsReport
-	(*DueCertificate)(nil),       // 160: isthmus.control.v1.DueCertificate
-	(*UsersUpdate)(nil),          // 161: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 162: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 163: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 164: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 165: isthmus.control.v1.LoginRefusal
-	(*Finding)(nil),              // 166: isthmus.control.v1.Finding
-	(*LagDetails)(nil),           // 167: isthmus.control.v1.LagDetails
-	(*mirrorpb.Mirror)(nil),      // 168: isthmus.mirror.v1.Mirror
-	(*BudgetsRequest)(nil),       // 169: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 170: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 171: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 172: isthmus.control.v1.AccessResponse
+	(*StandbyCheck)(nil),         // 61: isthmus.control.v1.StandbyCheck
+	(*TopicsVersion)(nil),        // 62: isthmus.control.v1.TopicsVersion
+	(*TopicsUpdate)(nil),         // 63: isthmus.control.v1.TopicsUpdate
+	(*QuotaWants)(nil),           // 64: isthmus.control.v1.QuotaWants
+	(*ShareFault)(nil),           // 65: isthmus.control.v1.ShareFault
+	(*HeldProducer)(nil),         // 66: isthmus.control.v1.HeldProducer
+	(*ShareMeter)(nil),           // 67: isthmus.control.v1.ShareMeter
+	(*MeterRequest)(nil),         // 68: isthmus.control.v1.MeterRequest
+	(*MeterResponse)(nil),        // 69: isthmus.control.v1.MeterResponse
+	(*MeterRow)(nil),             // 70: isthmus.control.v1.MeterRow
+	(*ShareStored)(nil),          // 71: isthmus.control.v1.ShareStored
+	(*HeartbeatResponse)(nil),    // 72: isthmus.control.v1.HeartbeatResponse
+	(*EndSessionRequest)(nil),    // 73: isthmus.control.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),   // 74: isthmus.control.v1.EndSessionResponse
+	(*BucketTokenRequest)(nil),   // 75: isthmus.control.v1.BucketTokenRequest
+	(*BucketTokenResponse)(nil),  // 76: isthmus.control.v1.BucketTokenResponse
+	(*CallRequest)(nil),          // 77: isthmus.control.v1.CallRequest
+	(*CallId)(nil),               // 78: isthmus.control.v1.CallId
+	(*Moment)(nil),               // 79: isthmus.control.v1.Moment
+	(*CallResponse)(nil),         // 80: isthmus.control.v1.CallResponse
+	(*ProducerEpoch)(nil),        // 81: isthmus.control.v1.ProducerEpoch
+	(*CallAllRequest)(nil),       // 82: isthmus.control.v1.CallAllRequest
+	(*CallAllResponse)(nil),      // 83: isthmus.control.v1.CallAllResponse
+	(*StatusRequest)(nil),        // 84: isthmus.control.v1.StatusRequest
+	(*StatusResponse)(nil),       // 85: isthmus.control.v1.StatusResponse
+	(*Throughput)(nil),           // 86: isthmus.control.v1.Throughput
+	(*ActivityRequest)(nil),      // 87: isthmus.control.v1.ActivityRequest
+	(*ActivityResponse)(nil),     // 88: isthmus.control.v1.ActivityResponse
+	(*TopicActivity)(nil),        // 89: isthmus.control.v1.TopicActivity
+	(*ConsumerGroupLag)(nil),     // 90: isthmus.control.v1.ConsumerGroupLag
+	(*ControlNode)(nil),          // 91: isthmus.control.v1.ControlNode
+	(*JoinRequest)(nil),          // 92: isthmus.control.v1.JoinRequest
+	(*JoinResponse)(nil),         // 93: isthmus.control.v1.JoinResponse
+	(*MeetRequest)(nil),          // 94: isthmus.control.v1.MeetRequest
+	(*MeetResponse)(nil),         // 95: isthmus.control.v1.MeetResponse
+	(*TestLinksRequest)(nil),     // 96: isthmus.control.v1.TestLinksRequest
+	(*TestLinksResponse)(nil),    // 97: isthmus.control.v1.TestLinksResponse
+	(*ConfirmRequest)(nil),       // 98: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 99: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 100: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 101: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 102: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 103: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 104: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 105: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 106: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 107: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 108: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 109: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 110: isthmus.control.v1.BackupResponse
+	(*StoppedGroup)(nil),         // 111: isthmus.control.v1.StoppedGroup
+	(*ConfirmStopRequest)(nil),   // 112: isthmus.control.v1.ConfirmStopRequest
+	(*ConfirmStopResponse)(nil),  // 113: isthmus.control.v1.ConfirmStopResponse
+	(*ConfirmClockRequest)(nil),  // 114: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 115: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 116: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 117: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 118: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 119: isthmus.control.v1.CompactionRun
+	(*NamedOffsets)(nil),         // 120: isthmus.control.v1.NamedOffsets
+	(*ErasedRecords)(nil),        // 121: isthmus.control.v1.ErasedRecords
+	(*ReportRequest)(nil),        // 122: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 123: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 124: isthmus.control.v1.FinishRequest
+	(*Uncompacted)(nil),          // 125: isthmus.control.v1.Uncompacted
+	(*CompactedPartition)(nil),   // 126: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 127: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 128: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 129: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 130: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 131: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 132: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 133: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 134: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 135: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 136: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 137: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 138: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 139: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 140: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 141: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 142: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 143: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 144: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 145: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 146: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 147: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 148: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 149: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 150: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 151: isthmus.control.v1.PurgeResponse
+	nil,                          // 152: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 153: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*schemapb.Noted)(nil),       // 154: isthmus.schema.v1.Noted
+	(*mirrorpb.Span)(nil),        // 155: isthmus.mirror.v1.Span
+	(*ListenerReport)(nil),       // 156: isthmus.control.v1.ListenerReport
+	(*BucketPlace)(nil),          // 157: isthmus.control.v1.BucketPlace
+	(*Budgets)(nil),              // 158: isthmus.control.v1.Budgets
+	(*Suspension)(nil),           // 159: isthmus.control.v1.Suspension
+	(*Pair)(nil),                 // 160: isthmus.control.v1.Pair
+	(*UsersReport)(nil),          // 161: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 162: isthmus.control.v1.AclsReport
+	(*DueCertificate)(nil),       // 163: isthmus.control.v1.DueCertificate
+	(*UsersUpdate)(nil),          // 164: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 165: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 166: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 167: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 168: isthmus.control.v1.LoginRefusal
+	(*Finding)(nil),              // 169: isthmus.control.v1.Finding
+	(*StandbyStatus)(nil),        // 170: isthmus.control.v1.StandbyStatus
+	(*LagDetails)(nil),           // 171: isthmus.control.v1.LagDetails
+	(*mirrorpb.Mirror)(nil),      // 172: isthmus.mirror.v1.Mirror
+	(*BudgetsRequest)(nil),       // 173: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 174: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 175: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 176: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	153, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
-	154, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
+	154, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
+	155, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
 	5,   // 2: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
 	10,  // 3: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
 	13,  // 4: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
@@ -12501,217 +12588,222 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	9,   // 21: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
 	24,  // 22: isthmus.control.v1.TopicsRequest.expiring:type_name -> isthmus.control.v1.Retention
 	27,  // 23: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	151, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	152, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
 	25,  // 25: isthmus.control.v1.Topic.expiring:type_name -> isthmus.control.v1.Expiring
-	155, // 26: isthmus.control.v1.LoginRequest.listeners:type_name -> isthmus.control.v1.ListenerReport
+	156, // 26: isthmus.control.v1.LoginRequest.listeners:type_name -> isthmus.control.v1.ListenerReport
 	32,  // 27: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
 	31,  // 28: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
 	35,  // 29: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
 	30,  // 30: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	33,  // 31: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
-	35,  // 32: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	156, // 33: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
-	38,  // 34: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
-	32,  // 35: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
-	34,  // 36: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
-	36,  // 37: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
-	37,  // 38: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
-	43,  // 39: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
-	42,  // 40: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
-	42,  // 41: isthmus.control.v1.WallChange.restore_group:type_name -> isthmus.control.v1.RevokeRole
-	40,  // 42: isthmus.control.v1.WallChange.close_role:type_name -> isthmus.control.v1.ClosedRole
-	40,  // 43: isthmus.control.v1.WallChange.open_role:type_name -> isthmus.control.v1.ClosedRole
-	36,  // 44: isthmus.control.v1.Revocation.grants:type_name -> isthmus.control.v1.Grant
-	37,  // 45: isthmus.control.v1.Revocation.bindings:type_name -> isthmus.control.v1.Binding
-	39,  // 46: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
-	39,  // 47: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
-	45,  // 48: isthmus.control.v1.ChangeRequest.was:type_name -> isthmus.control.v1.GrantsSeen
-	45,  // 49: isthmus.control.v1.ChangeRequest.more_was:type_name -> isthmus.control.v1.GrantsSeen
-	46,  // 50: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	32,  // 51: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	34,  // 52: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	36,  // 53: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	37,  // 54: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	51,  // 55: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	36,  // 56: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
-	41,  // 57: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
-	40,  // 58: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
-	50,  // 59: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
-	157, // 60: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
-	49,  // 61: isthmus.control.v1.WallsResponse.encryption:type_name -> isthmus.control.v1.ShareEncryption
-	54,  // 62: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	59,  // 63: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	66,  // 64: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	64,  // 65: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	158, // 66: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	159, // 67: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	61,  // 68: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	63,  // 69: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	65,  // 70: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	160, // 71: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	61,  // 72: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	27,  // 73: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	69,  // 74: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	70,  // 75: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	31,  // 76: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	35,  // 77: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	32,  // 78: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	30,  // 79: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	161, // 80: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	162, // 81: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	36,  // 82: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	163, // 83: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	62,  // 84: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	80,  // 85: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	77,  // 86: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	164, // 87: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	80,  // 88: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	165, // 89: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	76,  // 90: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	79,  // 91: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	115, // 92: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	105, // 93: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	90,  // 94: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	85,  // 95: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	110, // 96: isthmus.control.v1.StatusResponse.stopped_groups:type_name -> isthmus.control.v1.StoppedGroup
-	166, // 97: isthmus.control.v1.StatusResponse.findings:type_name -> isthmus.control.v1.Finding
-	88,  // 98: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	89,  // 99: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	85,  // 100: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	167, // 101: isthmus.control.v1.ConsumerGroupLag.details:type_name -> isthmus.control.v1.LagDetails
-	152, // 102: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	160, // 103: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	85,  // 104: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	64,  // 105: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	65,  // 106: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	0,   // 107: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 108: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	118, // 109: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 110: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 111: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 112: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	119, // 113: isthmus.control.v1.CompactionRun.erase:type_name -> isthmus.control.v1.NamedOffsets
-	126, // 114: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	127, // 115: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	128, // 116: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	126, // 117: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	125, // 118: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	124, // 119: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
-	7,   // 120: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 121: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 122: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	120, // 123: isthmus.control.v1.CompactedRange.erased:type_name -> isthmus.control.v1.ErasedRecords
-	7,   // 124: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 125: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	130, // 126: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 127: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 128: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	136, // 129: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	130, // 130: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 131: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 132: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	140, // 133: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 134: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 135: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 136: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	130, // 137: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	130, // 138: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	143, // 139: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	146, // 140: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	168, // 141: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
-	2,   // 142: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 143: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 144: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 145: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 146: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 147: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	131, // 148: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	28,  // 149: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	60,  // 150: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	72,  // 151: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	74,  // 152: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	76,  // 153: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	81,  // 154: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	55,  // 155: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	57,  // 156: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	44,  // 157: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	47,  // 158: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	52,  // 159: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	169, // 160: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	170, // 161: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	141, // 162: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	116, // 163: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	121, // 164: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	123, // 165: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	133, // 166: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	135, // 167: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	144, // 168: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	147, // 169: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	149, // 170: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	91,  // 171: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	93,  // 172: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	97,  // 173: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	95,  // 174: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
-	99,  // 175: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	101, // 176: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	103, // 177: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	83,  // 178: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	113, // 179: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	111, // 180: isthmus.control.v1.StatusService.ConfirmStop:input_type -> isthmus.control.v1.ConfirmStopRequest
-	67,  // 181: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	106, // 182: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	138, // 183: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	86,  // 184: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	108, // 185: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 186: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 187: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 188: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 189: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 190: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 191: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	132, // 192: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 193: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	71,  // 194: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	73,  // 195: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	75,  // 196: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	79,  // 197: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	82,  // 198: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	56,  // 199: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	58,  // 200: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	46,  // 201: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	48,  // 202: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	53,  // 203: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	171, // 204: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	172, // 205: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	142, // 206: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	117, // 207: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	122, // 208: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	129, // 209: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	134, // 210: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	137, // 211: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	145, // 212: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	148, // 213: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	150, // 214: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	92,  // 215: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	94,  // 216: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	98,  // 217: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	96,  // 218: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
-	100, // 219: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	102, // 220: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	104, // 221: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	84,  // 222: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	114, // 223: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	112, // 224: isthmus.control.v1.StatusService.ConfirmStop:output_type -> isthmus.control.v1.ConfirmStopResponse
-	68,  // 225: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	107, // 226: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	139, // 227: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	87,  // 228: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	109, // 229: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	186, // [186:230] is the sub-list for method output_type
-	142, // [142:186] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	157, // 32: isthmus.control.v1.Share.standby:type_name -> isthmus.control.v1.BucketPlace
+	35,  // 33: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
+	158, // 34: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	38,  // 35: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
+	32,  // 36: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
+	34,  // 37: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
+	36,  // 38: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
+	37,  // 39: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
+	43,  // 40: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
+	42,  // 41: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
+	42,  // 42: isthmus.control.v1.WallChange.restore_group:type_name -> isthmus.control.v1.RevokeRole
+	40,  // 43: isthmus.control.v1.WallChange.close_role:type_name -> isthmus.control.v1.ClosedRole
+	40,  // 44: isthmus.control.v1.WallChange.open_role:type_name -> isthmus.control.v1.ClosedRole
+	36,  // 45: isthmus.control.v1.Revocation.grants:type_name -> isthmus.control.v1.Grant
+	37,  // 46: isthmus.control.v1.Revocation.bindings:type_name -> isthmus.control.v1.Binding
+	39,  // 47: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
+	39,  // 48: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
+	45,  // 49: isthmus.control.v1.ChangeRequest.was:type_name -> isthmus.control.v1.GrantsSeen
+	45,  // 50: isthmus.control.v1.ChangeRequest.more_was:type_name -> isthmus.control.v1.GrantsSeen
+	46,  // 51: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	32,  // 52: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	34,  // 53: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	36,  // 54: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	37,  // 55: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	51,  // 56: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	36,  // 57: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
+	41,  // 58: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
+	40,  // 59: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
+	50,  // 60: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
+	159, // 61: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
+	49,  // 62: isthmus.control.v1.WallsResponse.encryption:type_name -> isthmus.control.v1.ShareEncryption
+	160, // 63: isthmus.control.v1.WallsResponse.pair:type_name -> isthmus.control.v1.Pair
+	54,  // 64: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	59,  // 65: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	67,  // 66: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	65,  // 67: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	161, // 68: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	162, // 69: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	62,  // 70: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	64,  // 71: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	66,  // 72: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	163, // 73: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	61,  // 74: isthmus.control.v1.HeartbeatRequest.standby:type_name -> isthmus.control.v1.StandbyCheck
+	65,  // 75: isthmus.control.v1.StandbyCheck.faults:type_name -> isthmus.control.v1.ShareFault
+	62,  // 76: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	27,  // 77: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	70,  // 78: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	71,  // 79: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	31,  // 80: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	35,  // 81: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	32,  // 82: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	30,  // 83: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	164, // 84: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	165, // 85: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	36,  // 86: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	166, // 87: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	63,  // 88: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	81,  // 89: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	78,  // 90: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	167, // 91: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	81,  // 92: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	168, // 93: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	77,  // 94: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	80,  // 95: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	116, // 96: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	106, // 97: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	91,  // 98: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	86,  // 99: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	111, // 100: isthmus.control.v1.StatusResponse.stopped_groups:type_name -> isthmus.control.v1.StoppedGroup
+	169, // 101: isthmus.control.v1.StatusResponse.findings:type_name -> isthmus.control.v1.Finding
+	170, // 102: isthmus.control.v1.StatusResponse.standby:type_name -> isthmus.control.v1.StandbyStatus
+	89,  // 103: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	90,  // 104: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	86,  // 105: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	171, // 106: isthmus.control.v1.ConsumerGroupLag.details:type_name -> isthmus.control.v1.LagDetails
+	153, // 107: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	163, // 108: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	86,  // 109: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	65,  // 110: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	66,  // 111: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	0,   // 112: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 113: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	119, // 114: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 115: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 116: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 117: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	120, // 118: isthmus.control.v1.CompactionRun.erase:type_name -> isthmus.control.v1.NamedOffsets
+	127, // 119: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	128, // 120: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	129, // 121: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	127, // 122: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	126, // 123: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	125, // 124: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
+	7,   // 125: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 126: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 127: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	121, // 128: isthmus.control.v1.CompactedRange.erased:type_name -> isthmus.control.v1.ErasedRecords
+	7,   // 129: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 130: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	131, // 131: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 132: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 133: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	137, // 134: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	131, // 135: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 136: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 137: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	141, // 138: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 139: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 140: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 141: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	131, // 142: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	131, // 143: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	144, // 144: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	147, // 145: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	172, // 146: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
+	2,   // 147: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 148: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 149: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 150: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 151: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 152: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	132, // 153: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	28,  // 154: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	60,  // 155: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	73,  // 156: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	75,  // 157: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	77,  // 158: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	82,  // 159: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	55,  // 160: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	57,  // 161: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	44,  // 162: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	47,  // 163: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	52,  // 164: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	173, // 165: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	174, // 166: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	142, // 167: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	117, // 168: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	122, // 169: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	124, // 170: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	134, // 171: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	136, // 172: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	145, // 173: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	148, // 174: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	150, // 175: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	92,  // 176: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	94,  // 177: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	98,  // 178: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	96,  // 179: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
+	100, // 180: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	102, // 181: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	104, // 182: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	84,  // 183: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	114, // 184: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	112, // 185: isthmus.control.v1.StatusService.ConfirmStop:input_type -> isthmus.control.v1.ConfirmStopRequest
+	68,  // 186: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	107, // 187: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	139, // 188: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	87,  // 189: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	109, // 190: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 191: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 192: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 193: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 194: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 195: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 196: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	133, // 197: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 198: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	72,  // 199: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	74,  // 200: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	76,  // 201: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	80,  // 202: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	83,  // 203: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	56,  // 204: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	58,  // 205: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	46,  // 206: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	48,  // 207: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	53,  // 208: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	175, // 209: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	176, // 210: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	143, // 211: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	118, // 212: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	123, // 213: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	130, // 214: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	135, // 215: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	138, // 216: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	146, // 217: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	149, // 218: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	151, // 219: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	93,  // 220: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	95,  // 221: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	99,  // 222: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	97,  // 223: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
+	101, // 224: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	103, // 225: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	105, // 226: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	85,  // 227: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	115, // 228: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	113, // 229: isthmus.control.v1.StatusService.ConfirmStop:output_type -> isthmus.control.v1.ConfirmStopResponse
+	69,  // 230: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	108, // 231: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	140, // 232: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	88,  // 233: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	110, // 234: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	191, // [191:235] is the sub-list for method output_type
+	147, // [147:191] is the sub-list for method input_type
+	147, // [147:147] is the sub-list for extension type_name
+	147, // [147:147] is the sub-list for extension extendee
+	0,   // [0:147] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -12725,6 +12817,7 @@ func file_control_controlpb_control_proto_init() {
 	file_control_controlpb_configs_proto_init()
 	file_control_controlpb_expiry_proto_init()
 	file_control_controlpb_findings_proto_init()
+	file_control_controlpb_standby_proto_init()
 	file_control_controlpb_suspension_proto_init()
 	file_control_controlpb_traffic_proto_init()
 	file_control_controlpb_users_proto_init()
@@ -12760,7 +12853,7 @@ func file_control_controlpb_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   151,
+			NumMessages:   152,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

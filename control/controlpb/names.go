@@ -15,6 +15,8 @@ const (
 	EndedTrailer = "isthmus-session-ended"
 	// LateTrailer is sent with an error if the call needs another CallId.
 	LateTrailer = "isthmus-late"
+	// PairedTrailer is sent to people and their tools if the cluster has a standby.
+	PairedTrailer = "isthmus-paired"
 	// MomentTrailer carries a Moment. It comes with some answers, and with all errors of a leader.
 	MomentTrailer = "isthmus-moment-bin"
 )

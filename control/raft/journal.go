@@ -37,7 +37,8 @@ func journalPlace(store journal.Store, cluster string, incarnation uint32) journ
 func (n *Node) beginJournal(ctx context.Context) error {
 	place := journalPlace(n.deps.Store, n.identity.Cluster, n.identity.Incarnation)
 	policy := journal.DefaultPolicy()
-	policy.Sync = n.config.JournalSync
+	// What a standby copies must have every answer, or a switch would lose some.
+	n.machine.read(func(s *control.State) { policy.Sync = n.config.JournalSync || s.Pair() != nil })
 	w := journal.NewWriterBefore(place, policy, n.log)
 	applied := n.raft.LastIndex() // everything is applied, and nothing was proposed in this term. AppliedIndex may be behind
 	if n.entered {

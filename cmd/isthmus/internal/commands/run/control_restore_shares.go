@@ -4,17 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
-	"path"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -24,51 +21,6 @@ type restoredShare struct {
 	Bucket string   `json:"bucket"`
 	From   string   `json:"from,omitempty"` // empty: it stays
 	Notes  []string `json:"notes,omitempty"`
-}
-
-// place is where a URL leads, however it is spelled. The folder ends with a slash.
-type place struct{ bucket, folder string }
-
-var (
-	endpointNoise = lazyregexp.New(`^https?://|(:443|:80)?/*$`)
-	// A cloud's endpoints all have the same buckets. Other hosts in its domain, such as load balancers, may be anybody's store.
-	cloudEndpoint = lazyregexp.New(`^s3 (.*\.)?s3(-fips|-accelerate)?(\.dualstack)?([.-][a-z-]+-\d)?(\.vpce)?\.amazonaws\.com$|^gs .*\.googleapis\.com$`)
-)
-
-func placeOf(raw string) place {
-	s, err := open.Parse(raw)
-	if err != nil {
-		return place{bucket: raw} // the comparison reports the URL
-	}
-	endpoint := endpointNoise.ReplaceAllString(strings.ToLower(cmp.Or(s.S3.Endpoint, s.GCS.Endpoint, s.Azure.Endpoint)), "")
-	if cloudEndpoint.MatchString(s.Scheme+" "+endpoint) || endpoint == s.Azure.Account+".blob.core.windows.net" {
-		endpoint = ""
-	}
-	bucket := strings.Join([]string{s.Scheme, endpoint, s.S3.Bucket, s.GCS.Bucket, s.Azure.Account, s.Azure.Container, s.Name}, " ")
-	return place{bucket, strings.TrimSuffix(path.Join("/", s.Dir, s.Prefix), "/") + "/"}
-}
-
-func (p place) has(other place) bool {
-	return p.bucket == other.bucket && strings.HasPrefix(other.folder, p.folder)
-}
-
-// follow returns where a share is in the copy of the cluster's bucket, or "" if the share was not in that bucket.
-func follow(share, oldURL, newURL string) string {
-	at, from, to := placeOf(share), placeOf(oldURL), placeOf(newURL)
-	u, err := url.Parse(newURL)
-	switch {
-	case err != nil || (to.has(at) && from.has(to)): // the share is there already
-		return ""
-	case at == from:
-		return newURL
-	case from.has(at):
-		u.Path = path.Clean(to.folder + strings.TrimPrefix(at.folder, from.folder))
-	case at.bucket == from.bucket && from.bucket != to.bucket && u.Scheme != "file" && !strings.HasPrefix(at.bucket, "file "):
-		u.Path = strings.TrimSuffix(at.folder, "/") // beside the cluster's prefix
-	default:
-		return ""
-	}
-	return u.String()
 }
 
 // checkShares refuses a misspelt --share-bucket.
@@ -89,13 +41,13 @@ func (r *restoring) moveShares(ctx context.Context, st *control.State, report *r
 		named[name] = to
 	}
 	old, _ := st.BucketOf(topic.DefaultShare)
-	report.copied = old != "" && placeOf(old) != placeOf(r.BucketURL)
+	report.copied = old != "" && place.Of(old) != place.Of(r.BucketURL)
 	report.unlisted = map[string]error{}
 	stored := map[string]bool{}
 	st.EachSegment(func(o segment.Object, _ uint32) bool { stored[o.Share] = true; return true })
 	for _, sh := range st.DescribeAccessConfig().GetShares() {
 		name, was := sh.GetName(), sh.GetBucket()
-		to, s := cmp.Or(named[name], follow(was, old, r.BucketURL), was), restoredShare{Name: name, Bucket: was}
+		to, s := cmp.Or(named[name], place.Follow(was, old, r.BucketURL), was), restoredShare{Name: name, Bucket: was}
 		if named[name] == "" && to != was && stored[name] {
 			if empty, err := r.isEmpty(ctx, client.Share{Name: name, Bucket: to, Region: sh.GetRegion()}); err != nil {
 				report.unlisted[name] = err
@@ -107,10 +59,10 @@ func (r *restoring) moveShares(ctx context.Context, st *control.State, report *r
 		if to != was {
 			st.MoveShare(name, to)
 		}
-		if placeOf(to) != placeOf(was) {
+		if place.Of(to) != place.Of(was) {
 			s.Bucket, s.From, s.Notes = to, was, leftToDo(st, sh)
 		}
-		if s.From != "" || s.Notes != nil || !placeOf(r.BucketURL).has(placeOf(to)) {
+		if s.From != "" || s.Notes != nil || !place.Of(r.BucketURL).Has(place.Of(to)) {
 			report.Shares = append(report.Shares, s)
 		}
 	}

@@ -1,0 +1,86 @@
+package control
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+)
+
+// pairLevel is the feature level of agents that follow a share to its second bucket.
+const pairLevel = 6
+
+// CheckPair returns why the state would refuse to create or change the pair.
+func (s *State) CheckPair(in *controlpb.Pair) base.Status {
+	if s.rules < base.PairRules {
+		return base.Refuse(kafka.UnsupportedVersion, "a standby %s", base.NeedsUpgrade)
+	}
+	if older := s.sessions.describe(func(x *session) bool { return x.level < pairLevel }); older != "" {
+		return base.Refuse(kafka.UnsupportedVersion, "agents before version 0.7 can't follow the cluster to a standby, so upgrade them first: %s", older)
+	}
+	_, why := s.PlanPair(in)
+	return why
+}
+
+func (s *State) changePair(c *controlpb.PairCommand, by *controlpb.Author) base.Status {
+	switch change := c.GetChange().(type) {
+	case *controlpb.PairCommand_Put:
+		if why := s.CheckPair(change.Put); why.Code != 0 {
+			return why
+		}
+		return s.access.PutPair(change.Put, by.GetIdentity())
+	case *controlpb.PairCommand_Remove:
+		s.access.RemovePair(by.GetIdentity())
+	case *controlpb.PairCommand_Progress:
+		s.access.NoteCopy(change.Progress)
+	default:
+		return base.Refuse(kafka.InvalidRequest, "the command changes nothing about the standby")
+	}
+	return base.Status{}
+}
+
+// SwapBuckets makes the standby's bucket the active one, for the cluster and each share. A restore calls it once, before it saves a state
+// that has a pair. failover is nil for a switch.
+func (s *State) SwapBuckets(failover *controlpb.Failover) {
+	s.access.SwapBuckets(failover)
+	s.moveTables(func(string) bool { return true })
+}
+
+// awaitsStandby reports whether an erasure has ended here, but is not known to have at the standby.
+func (s *State) awaitsStandby(e *controlpb.Erasure) bool {
+	return s.Pair() != nil && e.GetEnded() > s.Pair().GetErasedUntil()
+}
+
+// EndsErasures reports whether some erasure would be done if the standby had made all deletions up to a state time.
+func (s *State) EndsErasures(until int64) bool {
+	return slices.ContainsFunc(s.erasures.byNumber.Values(), func(e *controlpb.Erasure) bool { return s.awaitsStandby(e) && e.GetEnded() <= until })
+}
+
+// givingVerbs begin the events of changes of access that a failover can undo without giving anybody more.
+var givingVerbs = []string{
+	access.PairPrefix, "put share ", "put the role ", "put a join token ", "open the role ", "resume ", "restore ", "undo the revocation ",
+}
+
+// TookAway reports whether somebody may have taken access or records away since a state time.
+func (s *State) TookAway(identity string, since int64, visited func(int)) bool {
+	const page = 256
+	for before := s.LastAuditEvent() + 1; ; {
+		events := s.AuditEvents(0, before, true, page)
+		for _, e := range slices.Backward(events) {
+			gives := slices.ContainsFunc(givingVerbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
+			switch {
+			case e.GetTime() < since && e.GetKind() == access.AuditChange: // counted events get their numbers late
+				return false
+			case e.GetTime() >= since && e.GetIdentity() == identity && MayTakeAway(e) && !gives:
+				return true
+			}
+		}
+		if visited(len(events)); len(events) < page {
+			return false
+		}
+		before = events[0].GetNumber()
+	}
+}
