@@ -42,7 +42,7 @@ func readOptions(path string) (*yaml.Node, error) {
 }
 
 // checkOptionsFile refuses a file that belongs to other agents. pin is nil if that of the cluster is not known yet.
-func checkOptionsFile(path, group string, pin *string) error {
+func checkOptionsFile(path, group, pin string) error {
 	options, err := readOptions(path)
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func checkOptionsFile(path, group string, pin *string) error {
 		Group string `yaml:"group"`
 		Pin   string `yaml:"control-pin"`
 	}
-	if err := options.Decode(&have); err != nil || (len(options.Content) > 0 && (have.Group != group || (pin != nil && have.Pin != *pin))) {
+	if err := options.Decode(&have); err != nil || (len(options.Content) > 0 && (have.Group != group || have.Pin != pin)) {
 		return fmt.Errorf("%s exists, and is for another group or cluster: name another file with --out", path)
 	}
 	return nil

@@ -59,7 +59,8 @@ earliest, or 90 days.
 and replaces the earlier one. Without --print, standard output has only the join command. Later changes need no new code.
 
 With --guest, it invites a partner who runs no agents, and only reads. You run its agents, and it gets an address and a password. The
-command writes the guest's settings to --out, and the options of its agents to GROUP-agent.yaml. A guest keeps its existing password.
+command writes the guest's settings to --out, and the options of its agents to GROUP-agent.yaml. If that is another cluster's,
+the file is named after --out. A guest keeps its existing password.
 
 With --server, it prints a secret code for each server, with which one agent joins within a day. That needs admin, and no cloud account.
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -90,7 +89,8 @@ type hosting struct {
 	dialogue.Dialogue
 	group, address string
 	files          guestFiles // zero: the password is printed
-	agentsFile     string     // empty: none is written
+	hasAgentsFile  bool
+	agentsFile     string // depends on the cluster's pin, so it is known once the invitation is planned
 	report         guestReport
 }
 
@@ -99,6 +99,14 @@ func (f *guestFlags) invite(ctx context.Context, d dialogue.Dialogue, w planner.
 	h := hosting{Dialogue: d, group: w.Group, address: w.Guest.Address}
 	if err := h.chooseFiles(ctx, f.out); err != nil {
 		return err
+	}
+	route := w.Route
+	w.Route = func(draft *invite.Draft) (invite.Code, error) { // the planner asks before it changes anything
+		code, err := route(draft)
+		if err == nil && h.hasAgentsFile {
+			h.agentsFile, err = h.files.forAgents(h.group, code.Pin)
+		}
+		return code, err
 	}
 	result := d.Cloud.Talk(d.O)
 	if d.Cloud.Print == "" && !d.O.JSON {
@@ -152,8 +160,8 @@ func (h *hosting) chooseFiles(ctx context.Context, out string) error {
 	if inConsole || play.Current() != nil {
 		return nil
 	}
-	h.agentsFile = filepath.Join(filepath.Dir(h.files.java), h.group+"-agent.yaml")
-	return checkOptionsFile(h.agentsFile, h.group, nil)
+	h.hasAgentsFile = true
+	return nil
 }
 
 // keepsPassword reports whether the guest has its user, and will still have it after the invitation.
@@ -182,7 +190,7 @@ func (h *hosting) prepareAgents(r planner.Result) (err error) {
 		if err := p.StartGuest(h.O.Life, h.group, r.Bucket.Agents[0].ARN, h.address); err != nil {
 			return fmt.Errorf("the playground can't run the guest's agent: %w", err)
 		}
-	} else if h.agentsFile != "" {
+	} else if h.hasAgentsFile {
 		err = h.writeAgentsFile(r)
 	}
 	return err

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/settings"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
@@ -102,11 +103,23 @@ func (f guestFiles) remove() error {
 	return nil
 }
 
+// forAgents returns the file for the options of a guest's agents. If the usual one is another cluster's, it is named after the settings.
+func (f guestFiles) forAgents(group, pin string) (string, error) {
+	const ending = "-agent.yaml"
+	path := filepath.Join(filepath.Dir(f.java), group+ending)
+	err := checkOptionsFile(path, group, pin)
+	if err != nil && f.java != "" {
+		path = strings.TrimSuffix(f.java, filepath.Ext(f.java)) + ending
+		err = checkOptionsFile(path, group, pin)
+	}
+	if err != nil {
+		return "", usage.Error{Err: err}
+	}
+	return path, nil
+}
+
 // writeAgentsFile writes the options of a guest's agents, apart from their certificates.
 func (h *hosting) writeAgentsFile(r planner.Result) error {
-	if err := checkOptionsFile(h.agentsFile, h.group, &r.Code.Pin); err != nil {
-		return err
-	}
 	ca, err := writeAuthority(h.agentsFile, r.Code)
 	if err != nil {
 		return err

@@ -38,3 +38,26 @@ func TestEitherFileOfAGuestNamesBoth(t *testing.T) {
 		}
 	}
 }
+
+func TestAGuestOfTwoClustersHasTwoFilesForItsAgents(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("acme-agent.yaml", []byte("group: acme\ncontrol-pin: eu\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ pin, out, want string }{
+		{"eu", "acme.properties", "acme-agent.yaml"},
+		{"eu", "again.properties", "acme-agent.yaml"},
+		{"eu", "", "acme-agent.yaml"},
+		{"us", "acme-us.properties", "acme-us-agent.yaml"},
+		{"us", "acme.properties", ""},
+		{"us", "", ""},
+	} {
+		var files guestFiles
+		if c.out != "" {
+			files = filesOf("acme", "acme.example:9093", c.out)
+		}
+		if got, err := files.forAgents("acme", c.pin); got != c.want || (err == nil) != (c.want != "") {
+			t.Errorf("%+v: %q, %v", c, got, err)
+		}
+	}
+}

@@ -19,7 +19,7 @@ func (j *joining) checkFile() error {
 	if j.readsTables() {
 		return nil
 	}
-	return checkOptionsFile(j.file, j.offer.Invitation.Grant.Group, &j.line.Pin)
+	return checkOptionsFile(j.file, j.offer.Invitation.Grant.Group, j.line.Pin)
 }
 
 // writeFiles writes the agent's options, and saves and selects a context for the caller. It returns the context that was in use.
