@@ -16,6 +16,7 @@ const (
 	Jobs    Role = "jobs"    // reads, stores, lists and deletes objects of one share
 	Control Role = "control" // the control plane's own objects
 	Table   Role = "table"   // reads the files of the tables that its group was granted in one share
+	Standby Role = "standby" // copies all objects of a cluster between the two buckets of a pair, and switches between them
 )
 
 // Roles returns the roles of agents and control nodes. Their permissions depend on no grant, unlike those of Table.

@@ -36,6 +36,9 @@ type Layout struct {
 	RolePath  string // of the roles that isthmus creates for grants, such as /platform/; empty: /
 	Multipart bool   // allow multipart uploads
 
+	// Standby is the other bucket of a pair. Permission and TablePermission allow the same there, so that a switch changes no role.
+	Standby Place
+
 	// WithoutConditionalWrites allows overwriting objects. Use it only for servers that don't support s3:if-none-match. The
 	// role jobs then gets no permission for the tags of table roles either.
 	WithoutConditionalWrites bool
@@ -144,12 +147,13 @@ func (l Layout) whole() Layout {
 func (l Layout) check(role iam.Role) error {
 	var c checks
 	c.bucket(l)
-	advice := "write produce, fetch, jobs or control, or table for query engines"
+	advice := "write produce, fetch, jobs or control, table for query engines, or standby"
 	if role == "mirror" {
 		advice = "these agents use two roles: write produce at the mirror's share, and fetch at the share of its source"
 	}
-	c.that(slices.Contains(iam.Roles(), role) || role == iam.Table, "role", "%q: %s", role, advice)
-	if role != iam.Control {
+	c.that(slices.Contains(iam.Roles(), role) || role == iam.Table || role == iam.Standby, "role", "%q: %s", role, advice)
+	c.standby(l)
+	if role != iam.Control && role != iam.Standby {
 		c.name(layoutName, "share", l.Share, "orders")
 	}
 	if role == iam.Jobs && l.Account != "" {

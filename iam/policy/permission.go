@@ -22,7 +22,7 @@ func Permission(role iam.Role, l Layout) (Document, error) {
 	if err := l.check(role); err != nil {
 		return Document{}, err
 	}
-	all := statements(role, l, "data", "tables")
+	all := l.atBoth(func(l Layout) []Statement { return statements(role, l, "data", "tables") })
 	if role == iam.Jobs && !l.WithoutConditionalWrites { // servers other than AWS refuse a policy with actions that they don't know
 		all = append(all, l.untagTableRoles(cmp.Or(l.Account, "*")))
 	}
@@ -76,6 +76,8 @@ func statements(role iam.Role, l Layout, folders ...string) []Statement {
 		s = append(s, l.listOnly([]string{"s3:ListBucket", "s3:ListBucketMultipartUploads"}, prefixes...))
 		s = append(s, l.parts(objects[0], probes)...) // the files of tables are stored whole
 		return append(s, l.useKey("UseKey", "kms:Decrypt", "kms:GenerateDataKey")...)
+	case iam.Standby:
+		return l.copying()
 	case iam.Control:
 		meta := l.ObjectARN("meta/*")
 		s := []Statement{

@@ -89,7 +89,14 @@ func TablePermission(l Layout, tables []iam.TableScope) (Document, error) {
 	if err := l.checkTables(tables); err != nil {
 		return Document{}, err
 	}
-	var all []Statement
+	d, err := fits(document(l.atBoth(func(l Layout) []Statement { return l.readTagged(tables) })...), "permission policy", LimitPermission)
+	if err != nil {
+		return d, fmt.Errorf("%w: grant a prefix of topics, or the whole share, instead of many topics", err)
+	}
+	return d, nil
+}
+
+func (l Layout) readTagged(tables []iam.TableScope) (all []Statement) {
 	for _, t := range MergeTables(tables) {
 		key, value := tableTag(t)
 		for _, s := range l.readTables(t) {
@@ -101,11 +108,7 @@ func TablePermission(l Layout, tables []iam.TableScope) (Document, error) {
 			all = append(all, s)
 		}
 	}
-	d, err := fits(document(append(all, l.useKey("DecryptOnly", "kms:Decrypt")...)...), "permission policy", LimitPermission)
-	if err != nil {
-		return d, fmt.Errorf("%w: grant a prefix of topics, or the whole share, instead of many topics", err)
-	}
-	return d, nil
+	return append(all, l.useKey("DecryptOnly", "kms:Decrypt")...)
 }
 
 // The keys of a table role's tags.

@@ -86,7 +86,14 @@ func newIAMRolePolicy() *cobra.Command {
 	var role string
 	var tables tableScopeFlags
 	cmd := newIAMPolicy("policy", "Print the policy of a role for one share of a bucket", &role, &l, &tables, policy.Permission, policy.TablePermission)
+	f := cmd.Flags()
+	f.StringVar(&l.Standby.Bucket, "standby-bucket", "", "name of the other bucket of a pair, where the role may do the same")
+	f.StringVar(&l.Standby.Prefix, "standby-prefix", "", "as --prefix, in that bucket")
+	f.StringVar(&l.Standby.Region, "standby-region", "", "region of that bucket")
+	f.StringVar(&l.Standby.KMSKey, "standby-kms-key", "", "ARN of that bucket's KMS key")
 	cmd.Long += `
+
+The role standby is for isthmus standby run, switch and failover. It reads, stores and deletes all records of the cluster, in both buckets.
 
 At AWS, the role table also needs the tags that --tags prints. Workers remove them when the grants are gone. isthmus share role creates the
 whole role from a group's grants. Control nodes with --log-table also need the policy of isthmus iam log-table-policy.
@@ -113,7 +120,7 @@ role mirror use produce at the mirror's share, and fetch at the share of its sou
 	}
 	f := cmd.Flags()
 	layoutFlags(f, l)
-	f.StringVar(role, "role", "", "produce, fetch, jobs, table or control")
+	f.StringVar(role, "role", "", "produce, fetch, jobs, table, control or standby")
 	tables.add(f)
 	f.StringVar(&l.Share, "share", "", "share")
 	f.StringVar(&l.Group, "group", "", "group of agents, for the role produce")

@@ -21,7 +21,7 @@ type cloudPolicy interface {
 
 // optionsOf lists the options of iam policy that apply to only one cloud.
 var optionsOf = map[string][]string{
-	"aws":   {"region", "partition", "kms-key", "without-conditional-writes", "tags"},
+	"aws":   {"region", "partition", "kms-key", "without-conditional-writes", "tags", "standby-bucket", "standby-prefix", "standby-region", "standby-kms-key"},
 	"gcp":   {"project", "by-folder"},
 	"azure": {"account", "subscription", "resource-group"},
 }
@@ -38,7 +38,7 @@ func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout, tables *
 	f.StringVar(&s.Subscription, "subscription", "", "azure: id of the storage account's subscription")
 	f.StringVar(&s.ResourceGroup, "resource-group", "", "azure: resource group of the storage account")
 	f.Lookup("output").Usage = "output format: json, hcl (for Terraform), or with --cloud gcp or azure also sh (commands of gcloud or az)"
-	f.Lookup("role").Usage = "produce, fetch, jobs, table or control; with --cloud gcp or azure also issuer, for a control plane with --issue-bucket-tokens"
+	f.Lookup("role").Usage = "produce, fetch, jobs, table, control or standby; with --cloud gcp or azure also issuer, for a control plane with --issue-bucket-tokens"
 	aws := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name := strings.ToLower(strings.TrimSpace(*cloud))
