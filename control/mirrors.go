@@ -39,6 +39,8 @@ type mirrorTable struct {
 	ofGroup  topicLists // the mirrors of each group, except stopped mirrors
 	ofKafka  topicLists // the mirrors of each source at Kafka, by sourceKey
 	inShare  topicLists // the mirrors of each share
+
+	failedOver topicLists // the mirrors whose lost source is watched, under the empty key
 }
 
 type topicLists map[string][]topic.ID
@@ -140,6 +142,7 @@ func (s *State) listMirror(m *mirrorpb.Mirror, in bool) {
 	if t := s.topicWithID(m.GetTopicId()); t != nil { // a purged topic has left the list when it was deleted
 		s.mirrors.inShare.set(t.Share, idOfMirror(m), in)
 	}
+	s.mirrors.failedOver.set("", idOfMirror(m), in && m.GetFailedOver())
 	s.mirrors.ofGroup.set(m.GetSettings().GetGroup(), idOfMirror(m), in && m.GetState() != stopped)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -348,4 +349,50 @@ func (b *mirrorBed) anythingAboutSources(c *generator, name string, next int64) 
 	case 9, 10:
 		b.report(name, &mirrorpb.Progress{}, &mirrorpb.PartitionProgress{SourceEnd: new(next + int64(c.n(50))), SeenAt: b.now})
 	}
+}
+
+func TestATransactionOfALostSourceEndsAsAfterARestore(t *testing.T) {
+	b := newKafkaBed(t, nil)
+	b.ok(&controlpb.InitTransactionsCommand{Id: "sink-1", TimeoutMs: 1000, ProducerId: -1, Epoch: -1})
+	commits := func() (codes []int16) {
+		for _, id := range []string{"sink-0", "sink-1"} {
+			c := &controlpb.EndTransactionCommand{Id: id, ProducerId: 7, Commit: true}
+			codes = append(codes, b.Apply(&controlpb.Command{Time: b.now, Op: &controlpb.Command_EndTransaction{EndTransaction: c}}).Code)
+		}
+		return codes
+	}
+	b.equal(commits(), "[49 49]")
+	b.ok(b.failover("carts"))
+	b.State = restored(t, snapshotOf(t, b.State), testLimits())
+	b.equal(commits(), "[59 59]")
+	b.pass(mirroring.Watch.Milliseconds() + 1)
+	b.equal(commits(), "[49 49]")
+}
+
+func TestOffsetsInDeletedTopicsEndNoCopying(t *testing.T) {
+	b := newFollowingBed(t)
+	b.ok(&controlpb.CommitOffsetsCommand{Offsets: []*controlpb.GroupOffset{{Group: "billing", AgentGroup: "apps", TopicId: b.id("orders"), Offset: 7}}})
+	b.equal(b.reportOffsets("carts", "", map[string]int64{"billing": 2}).Local, "[billing]")
+	b.ok(&controlpb.DeleteTopicCommand{Id: b.id("orders")})
+	b.reportOffsets("carts", "", map[string]int64{"billing": 2})
+	b.isAt("billing", "2, epoch -1, paid by export")
+}
+
+func TestOnlyAFollowedMirrorTakesCompatibilityLevels(t *testing.T) {
+	b := newMirrorBed(t)
+	c := b.creation("carts", "carts", "acme")
+	c.GetChange().GetCreate().Seen.HasRegistry = true
+	b.ok(c)
+	copies := func(level string) string {
+		progress := &controlpb.SchemasCommand_Progress{Progress: &controlpb.CopySchemaRequest{Registry: "prod", Level: level}}
+		b.ok(&controlpb.SchemasCommand{Group: "export", Session: b.session, TopicId: b.id("carts"), Op: progress})
+		listed, err := b.SchemasFor(access.Caller{Admin: true}, "", unpaced).Subjects(&controlpb.ListSubjectsRequest{Name: "carts-value"})
+		b.equal(err, nil)
+		return listed.GetSubjects()[0].GetLevel()
+	}
+	b.equal(copies("NONE"), "")
+	b.ok(b.change(&controlpb.FollowOffsets{Group: "export", Kafka: "prod"}))
+	b.equal(copies("FULL"), "FULL")
+	b.ok(b.failover("carts"))
+	b.equal(copies("NONE"), "FULL")
 }

@@ -100,7 +100,9 @@ func (s *State) isLocal(name string) bool {
 	if !exists {
 		return s.IsShareGroup(name)
 	}
-	return g.hasMembers() || (!g.copied && (g.offsets.Len() > 0 || s.transactions.holdsOffset(name, "") || s.deleted.keepsOffsetsOf(name)))
+	// A cluster that becomes a standby deletes its topics first. The offsets in those decide nothing about the new mirrors.
+	kept := s.rules < base.LostSourceRules && s.deleted.keepsOffsetsOf(name)
+	return g.hasMembers() || (!g.copied && (g.offsets.Len() > 0 || s.transactions.holdsOffset(name, "") || kept))
 }
 
 func (s *State) hasCopies(name string) bool {

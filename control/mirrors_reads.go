@@ -203,3 +203,8 @@ func (h registryHost) Mirrored(id topic.ID) (mirror, inherits bool) {
 	m := h.s.mirrors.readOnly(id)
 	return m != nil, m != nil && !fromKafka(m)
 }
+
+func (h registryHost) Followed(id topic.ID) bool {
+	m := h.s.mirrors.of(id)
+	return h.s.rules >= base.LostSourceRules && promotable(m) && h.s.followedBy(m.GetSettings().GetGroup(), m.GetSource().GetKafka()).GetOffsets()
+}

@@ -98,6 +98,8 @@ package control
 //	   A mirror copies its source again when its filter hides something, or when the source turns compaction on. It stores its start.
 //	   A filter may have long lists of values. An agent replaces a filter's * that covers a hashed path by a list of fields.
 //	   A stopped mirror of Kafka applies the retention that it has copied. A committed offset in a failover's gap is stored as its end.
+//	   While a source is followed, its subjects get their compatibility levels, and offsets in deleted topics don't end the copying.
+//	   After a failover, the commit of a transaction that began at the source is refused as after a restore.
 //	   A mirror notes its first record. Equal numbers get equal hashes, except in shares that have hashed under earlier rules.
 //	   A filtered mirror gets the schemas that its agents derive, and notes where the records of older agents end.
 //	   A topic with an outside registry takes a built-in schema for an id in its records only if that registry lacks the id,

@@ -100,7 +100,7 @@ func NewState(limits base.Limits) *State {
 		garbage:   deletionQueue{leased: map[uint64]uint64{}, groupIDs: map[string]uint32{}, budgets: budgets},
 		meter:     meterTable{rowsIn: base.Counts{}, totalsIn: base.Counts{}},
 		tables:    newTableCatalog(),
-		mirrors:   mirrorTable{ofSource: topicLists{}, ofKafka: topicLists{}, ofGroup: topicLists{}, inShare: topicLists{}},
+		mirrors:   mirrorTable{ofSource: topicLists{}, ofKafka: topicLists{}, ofGroup: topicLists{}, inShare: topicLists{}, failedOver: topicLists{}},
 		erasures:  newErasureBook(schedule),
 		producers: newProducerTable(budgets),
 		issuer:    idIssuer{next: firstProducer, rangeStart: firstProducer, names: names},

@@ -382,6 +382,9 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb
 	}
 	t, known := s.transactions.byID.Get(c.GetId())
 	switch {
+	case c.GetCommit() && !c.GetRenew() && s.beganAtLostSource(producer):
+		r.Code = kafka.UnknownProducerID
+		return
 	case !known:
 		s.endOfForgotten(c, r)
 		return

@@ -107,3 +107,9 @@ func (s *State) endOfForgotten(c *controlpb.EndTransactionCommand, r *Result) {
 		r.ProducerID, r.ProducerEpoch = c.GetProducerId(), int16(c.GetEpoch())
 	}
 }
+
+// beganAtLostSource reports whether a producer id may be one of a cluster whose mirrors have failed over. Flink starts from a checkpoint by
+// committing the transactions that it had prepared there, and needs the same answer as after a restore.
+func (s *State) beganAtLostSource(producer int64) bool {
+	return s.rules >= base.LostSourceRules && len(s.mirrors.failedOver) > 0 && !s.issuer.issued(producer)
+}

@@ -85,6 +85,7 @@ const (
 	LostRoleRules       = 18 // the state remembers which roles each group has served
 	EraseOffsetsRules   = 18 // erasures remove records by their offsets
 	PairRules           = 18 // a second bucket is paired with the cluster's
+	LostSourceRules     = 18 // a followed source's subjects are imported, and its transactions end as after a restore
 	OffsetAuditRules    = 18 // the audit has resets of offsets and the values of quotas, and keeps each author's changes apart
 )
 

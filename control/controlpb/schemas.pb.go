@@ -1315,6 +1315,7 @@ type TopicSchemas struct {
 	Derived       []*Derivation          `protobuf:"bytes,20,rep,name=derived,proto3" json:"derived,omitempty"`                                  // only in the state, oldest first
 	Former        []int32                `protobuf:"varint,21,rep,packed,name=former,proto3" json:"former,omitempty"`                            // only in the state: the ids for values that a mirror had when it was emptied, until it derives a schema
 	DerivedWith   []byte                 `protobuf:"bytes,22,opt,name=derived_with,json=derivedWith,proto3" json:"derived_with,omitempty"`       // only in the state: a hash of the fields that filters kept and hashed when the mirror last derived a schema
+	Followed      bool                   `protobuf:"varint,23,opt,name=followed,proto3" json:"followed,omitempty"`                               // only in answers to the agents that copy: they keep importing its subjects, with their compatibility levels
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1501,6 +1502,13 @@ func (x *TopicSchemas) GetDerivedWith() []byte {
 		return x.DerivedWith
 	}
 	return nil
+}
+
+func (x *TopicSchemas) GetFollowed() bool {
+	if x != nil {
+		return x.Followed
+	}
+	return false
 }
 
 // Derivation says where a mirror's schema for values comes from.
@@ -2222,6 +2230,7 @@ type CopySchemaRequest struct {
 	Imported      bool             `protobuf:"varint,9,opt,name=imported,proto3" json:"imported,omitempty"` // instead of an id: the import is complete
 	Guid          []byte           `protobuf:"bytes,10,opt,name=guid,proto3" json:"guid,omitempty"`         // the schema's GUID at the registry, if it has one. With missing: instead of outside_id
 	Taken         bool             `protobuf:"varint,11,opt,name=taken,proto3" json:"taken,omitempty"`      // with missing: the registry has the id, but its schema can't be copied. In the log from rules 18 on
+	Level         string           `protobuf:"bytes,12,opt,name=level,proto3" json:"level,omitempty"`       // instead of an id: the compatibility level of T-key or T-value at the registry. From rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2331,6 +2340,13 @@ func (x *CopySchemaRequest) GetTaken() bool {
 		return x.Taken
 	}
 	return false
+}
+
+func (x *CopySchemaRequest) GetLevel() string {
+	if x != nil {
+		return x.Level
+	}
+	return ""
 }
 
 type CopySchemaResponse struct {
@@ -3122,7 +3138,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"_normalize\"n\n" +
 	"\x15ChangeSubjectResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xaa\x06\n" +
+	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xc6\x06\n" +
 	"\fTopicSchemas\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3147,7 +3163,8 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\rawaits_schema\x18\x13 \x01(\bR\fawaitsSchema\x128\n" +
 	"\aderived\x18\x14 \x03(\v2\x1e.isthmus.control.v1.DerivationR\aderived\x12\x16\n" +
 	"\x06former\x18\x15 \x03(\x05R\x06former\x12!\n" +
-	"\fderived_with\x18\x16 \x01(\fR\vderivedWith\"\x83\x01\n" +
+	"\fderived_with\x18\x16 \x01(\fR\vderivedWith\x12\x1a\n" +
+	"\bfollowed\x18\x17 \x01(\bR\bfollowed\"\x83\x01\n" +
 	"\n" +
 	"Derivation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x16\n" +
@@ -3213,7 +3230,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\t_registryB\v\n" +
 	"\t_promoted\"X\n" +
 	"\x19AlterTopicSchemasResponse\x12;\n" +
-	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xc2\x02\n" +
+	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xd8\x02\n" +
 	"\x11CopySchemaRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1a\n" +
@@ -3227,7 +3244,8 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\bimported\x18\t \x01(\bR\bimported\x12\x12\n" +
 	"\x04guid\x18\n" +
 	" \x01(\fR\x04guid\x12\x14\n" +
-	"\x05taken\x18\v \x01(\bR\x05taken\"Q\n" +
+	"\x05taken\x18\v \x01(\bR\x05taken\x12\x14\n" +
+	"\x05level\x18\f \x01(\tR\x05level\"Q\n" +
 	"\x12CopySchemaResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xb1\x01\n" +
 	"\x13DeriveSchemaRequest\x12\x18\n" +

@@ -80,6 +80,9 @@ func (s *mirrorsService) logFollowed(ctx context.Context, group string, session 
 			unmirrored = append(unmirrored, &mirrorpb.SourceTopic{Name: seen.GetTopics()[0].GetName(), Fault: result.Reason})
 		}
 	}
+	if r.GetOffsets().GetIsthmus() {
+		s.mirrors.NoteIsthmus(group, r.GetKafka(), s.node.Now())
+	}
 	if r.GetOffsets() != nil {
 		s.mirrors.NoteOffsets(group, r.GetKafka(), news.Local[:min(len(news.Local), mirroring.MaxOfGroup)], news.Fault, s.node.Now())
 	}

@@ -137,12 +137,20 @@ func (c *Copier) store(ctx context.Context, w want, got found) error {
 	q := c.about(w)
 	q.Bundle, q.Version, q.OutsideId, q.Guid = got.bundle, got.version, got.named.ID, got.named.GUIDBytes()
 	err := c.control.CopySchema(ctx, q)
+	if schema.CodeOf(err) == schema.Conflict {
+		return anotherSchema(got.named.ID, err)
+	}
+	if err = refusal(err); faultOf(err) == nil {
+		c.known.listed = time.Time{}
+	}
+	return err
+}
+
+// refusal turns a lasting refusal of the control plane into a fault.
+func refusal(err error) error {
 	switch schema.CodeOf(err) {
 	case 0, schema.NotYet, schema.TooOften, schema.Unsupported:
-		c.known.listed = time.Time{}
 		return err
-	case schema.Conflict:
-		return anotherSchema(got.named.ID, err)
 	case schema.NotPermitted:
 		return &fault{"its topic or the group's budget for schemas is full", err, true}
 	}

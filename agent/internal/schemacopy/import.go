@@ -21,6 +21,7 @@ type importJob struct {
 	topic, topicID string
 	again          time.Time
 	trouble        string
+	copied         *copied // nil: the import ends. Otherwise the topic is followed, and the import repeats
 
 	listed, failed bool
 	repeated       bool     // absent is being read again
@@ -35,13 +36,15 @@ func (c *Copier) dueImports(topics []*controlpb.TopicSchemas) (due []*importJob)
 	before := c.imports
 	c.imports = map[string]*importJob{}
 	for _, t := range topics {
-		if !t.GetImporting() {
+		if !t.GetImporting() && !t.GetFollowed() {
 			continue
 		}
 		id := string(t.GetTopicId())
 		job := before[id]
-		if job == nil || !c.trusted { // what a faulty registry has listed doesn't count
-			job = &importJob{topic: t.GetTopic(), topicID: id}
+		if job == nil || !c.trusted || (job.copied == nil) != t.GetImporting() { // what a faulty registry has listed doesn't count
+			if job = (&importJob{topic: t.GetTopic(), topicID: id}); !t.GetImporting() {
+				job.copied = &copied{versions: map[version]bool{}}
+			}
 		}
 		if c.imports[id] = job; !time.Now().Before(job.again) {
 			due = append(due, job)
@@ -101,8 +104,8 @@ func (c *Copier) step(ctx context.Context, job *importJob) error {
 		if err != nil && !errors.Is(err, errAbsent) {
 			return err
 		}
-		job.versions, job.latest = slices.Sorted(slices.Values(numbers)), slices.Max(append(live, 0))
-		return nil
+		job.versions, job.latest = job.copied.lacks(job.subject, slices.Sorted(slices.Values(numbers))), slices.Max(append(live, 0))
+		return c.copyLevel(ctx, job)
 	}
 	v := version{job.subject, job.versions[0]}
 	job.versions = job.versions[1:]
@@ -110,11 +113,15 @@ func (c *Copier) step(ctx context.Context, job *importJob) error {
 	if err != nil {
 		return err
 	}
+	got := found{bundle: b, named: named, version: v.Version}
 	topic, key := schema.TopicOf(c.registry.Local(v.Subject))
 	if topic != job.topic || v.Version > job.latest { // a deleted version must not become the latest here
-		v.Version = 0
+		got.version = 0
 	}
-	return c.store(ctx, want{topic: job.topic, topicID: job.topicID, key: key}, found{bundle: b, named: named, version: v.Version})
+	if err = c.store(ctx, want{topic: job.topic, topicID: job.topicID, key: key}, got); err == nil && job.copied != nil {
+		job.copied.versions[v] = true
+	}
+	return err
 }
 
 // subjectsFor returns the subjects that may leave for a topic.
@@ -132,8 +139,11 @@ func (c *Copier) subjectsFor(ctx context.Context, topic string) (_ []string, err
 }
 
 func (c *Copier) finish(ctx context.Context, job *importJob) error {
-	if job.failed {
-		*job = importJob{topic: job.topic, topicID: job.topicID, trouble: job.trouble, again: time.Now().Add(retryInterval)}
+	if job.failed || job.copied != nil {
+		if !job.failed {
+			job.trouble = ""
+		}
+		*job = importJob{topic: job.topic, topicID: job.topicID, trouble: job.trouble, copied: job.copied, again: time.Now().Add(retryInterval)}
 		return nil
 	}
 	if err := cmp.Or(c.compare(ctx), c.registry.showsAny(ctx)); err != nil { // it may have been wiped meanwhile

@@ -95,6 +95,8 @@ func (r *rig) CopySchema(_ context.Context, q *controlpb.CopySchemaRequest) erro
 		return tag == schema.Tag{ID: id} || tag == guid
 	}
 	switch {
+	case q.GetLevel() != "":
+		r.events = append(r.events, q.GetLevel())
 	case q.GetImported():
 		t.Importing, r.events = false, append(r.events, "imported")
 	case q.GetMissing():

@@ -24,6 +24,7 @@ type source struct {
 	offsetsAt, offsetsTried int64 // the last report with all offsets, and with any result
 	offsetsFault            string
 	local                   []string
+	isthmus                 bool
 
 	topicsAt, unmirroredSince int64
 	topicsWanted              int64 // since when the next report of topics is due
@@ -72,6 +73,13 @@ func (w *Watch) NoteOffsets(group, kafka string, local []string, fault string, n
 	}
 }
 
+// NoteIsthmus notes that a source is a cluster of isthmus.
+func (w *Watch) NoteIsthmus(group, kafka string, now int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.source(group, kafka, now).isthmus = true
+}
+
 // NoteTopics takes the topics that match a pattern and have no mirror. With a fault, the earlier ones stay.
 func (w *Watch) NoteTopics(group, kafka string, unmirrored []*mirrorpb.SourceTopic, fault string, now int64) {
 	w.mu.Lock()
@@ -116,7 +124,7 @@ func (w *Watch) CompleteSource(x *mirrorpb.SourceStatus, missing func(topic stri
 		return
 	}
 	since := max(w.began, s.wanted)
-	x.OffsetsFault, x.LocalGroups = s.offsetsFault, s.local
+	x.OffsetsFault, x.LocalGroups, x.Isthmus = s.offsetsFault, s.local, s.isthmus
 	if now-max(since, s.offsetsTried) > 2*reportLife {
 		x.OffsetsFault = silence
 	}

@@ -17,6 +17,8 @@ type Host interface {
 	ShareOf(id topic.ID) string
 	// Mirrored reports whether a topic is a mirror, and whether its source is in this cluster.
 	Mirrored(id topic.ID) (mirror, inherits bool)
+	// Followed reports whether a topic is a mirror that may have to take the place of its source, and so needs all of its subjects.
+	Followed(id topic.ID) bool
 	// Filter returns a mirror's filter, and the mirror's source topic if that is in this cluster. Each result may be nil.
 	Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Topic)
 	// FilterVersion returns the version of a mirror's filter.

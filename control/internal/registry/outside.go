@@ -117,10 +117,10 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 		return nil
 	}
 	for id := range v.r.topicsOf(registry) {
-		if x := v.r.Of(id); all || x.GetImporting() || len(x.GetWanted()) > 0 {
+		if x, followed := v.r.Of(id), v.r.follows(id); all || followed || x.GetImporting() || len(x.GetWanted()) > 0 {
 			if t := v.topicWithID(id[:]); t != nil && v.mayCopy(t, registry) == nil {
 				described := v.describeTopic(t, all)
-				described.Topic, topics = v.r.host.OutsideName(t), append(topics, described)
+				described.Topic, described.Followed, topics = v.r.host.OutsideName(t), followed, append(topics, described)
 				v.visited(len(x.GetSchemas()))
 			}
 		}
@@ -128,6 +128,9 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 	}
 	return topics
 }
+
+// follows reports whether agents keep importing a topic's subjects. Once those can be written here, the registry no longer decides.
+func (r *Registry) follows(id topic.ID) bool { return r.host.Followed(id) && !r.Of(id).GetPromoted() }
 
 // Copied calls f for each topic that the caller sees and whose schemas a group's agents copy from an outside registry. It skips a topic if
 // the caller may not know which group that is.
@@ -239,10 +242,13 @@ func (c change) newGUID(q *controlpb.CopySchemaRequest, draft *Text, had *contro
 	return guid, nil
 }
 
-// noteProgress records that an outside registry lacks an id that a topic wants, or that the import of the topic's schemas is complete.
+// noteProgress records that an outside registry lacks an id that a topic wants, that an import is complete, or the level of a subject.
 func (c change) noteProgress(q *controlpb.CopySchemaRequest, session uint64) (func(), error) {
 	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
 		return nil, err
+	}
+	if q.GetLevel() != "" {
+		return c.copyLevel(q)
 	}
 	x := c.r.editTopic(c.topic.ID)
 	// An id counts before a GUID, which older nodes don't read (I4).
@@ -261,4 +267,22 @@ func (c change) noteProgress(q *controlpb.CopySchemaRequest, session uint64) (fu
 		return nil, nil
 	}
 	return func() { c.r.setTopic(x) }, nil
+}
+
+// copyLevel gives a subject the compatibility level that it has at the outside registry.
+func (c change) copyLevel(q *controlpb.CopySchemaRequest) (func(), error) {
+	level, err := schema.ParseLevel(q.GetLevel())
+	p := c.r.placeIn(c.topic, q.GetKey())
+	if err != nil || !c.r.follows(c.topic.ID) || p.subject.GetLevel() == string(level) {
+		return nil, err
+	}
+	if err := c.r.room(c.payer, p.newCost()); err != nil {
+		return nil, err
+	}
+	return func() {
+		s := editSubject(p.subject, p.stored, c.payer)
+		s.Level, s.PartnersLevel = string(level), false
+		c.r.setSubject(p.holder, s)
+		c.record("copy compatibility %s of registry %s to subject %q", level, q.GetRegistry(), p.name)
+	}, nil
 }

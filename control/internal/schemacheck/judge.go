@@ -186,7 +186,10 @@ func CopyCommand(q *controlpb.CopySchemaRequest, rules uint32, step Step) (*cont
 		Guid: schema.NewTag(0, q.GetGuid()).GUIDBytes(), Taken: q.GetTaken() && rules >= base.DerivedSchemaRules,
 	}
 	command := &controlpb.SchemasCommand{TopicId: q.GetTopicId(), Op: &controlpb.SchemasCommand_Progress{Progress: logged}}
-	if q.GetMissing() || q.GetImported() {
+	if rules >= base.LostSourceRules {
+		logged.Level = q.GetLevel()
+	}
+	if q.GetMissing() || q.GetImported() || q.GetLevel() != "" {
 		return command, nil
 	}
 	if err := cmp.Or(schema.CheckRegistry(q.GetRegistry()), CheckSize(q.GetBundle())); err != nil {

@@ -1605,7 +1605,8 @@ type SourceOffsets struct {
 	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Fault         string                 `protobuf:"bytes,2,opt,name=fault,proto3" json:"fault,omitempty"` // why some or all consumer groups are missing
 	Groups        []*GroupOffsets        `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
-	Ended         []string               `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"` // only in the log: consumer groups that are no longer copied
+	Ended         []string               `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"`      // only in the log: consumer groups that are no longer copied
+	Isthmus       bool                   `protobuf:"varint,5,opt,name=isthmus,proto3" json:"isthmus,omitempty"` // not in the log: the source is a cluster of isthmus, which shows a group only its own consumer groups
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1666,6 +1667,13 @@ func (x *SourceOffsets) GetEnded() []string {
 		return x.Ended
 	}
 	return nil
+}
+
+func (x *SourceOffsets) GetIsthmus() bool {
+	if x != nil {
+		return x.Isthmus
+	}
+	return false
 }
 
 type GroupOffsets struct {
@@ -3370,6 +3378,7 @@ type SourceStatus struct {
 	TopicsFault   string                 `protobuf:"bytes,9,opt,name=topics_fault,json=topicsFault,proto3" json:"topics_fault,omitempty"`   // why those aren't known
 	TopicsKnown   bool                   `protobuf:"varint,10,opt,name=topics_known,json=topicsKnown,proto3" json:"topics_known,omitempty"` // an agent has listed them under this leader
 	Problem       string                 `protobuf:"bytes,11,opt,name=problem,proto3" json:"problem,omitempty"`                             // how max_lag_ms is exceeded
+	Isthmus       bool                   `protobuf:"varint,12,opt,name=isthmus,proto3" json:"isthmus,omitempty"`                            // see SourceOffsets
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3479,6 +3488,13 @@ func (x *SourceStatus) GetProblem() string {
 		return x.Problem
 	}
 	return ""
+}
+
+func (x *SourceStatus) GetIsthmus() bool {
+	if x != nil {
+		return x.Isthmus
+	}
+	return false
 }
 
 type PartitionStatus struct {
@@ -3723,13 +3739,14 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12:\n" +
 	"\aoffsets\x18\x02 \x01(\v2 .isthmus.mirror.v1.SourceOffsetsR\aoffsets\x128\n" +
 	"\n" +
-	"new_topics\x18\x03 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\tnewTopics\"\x93\x01\n" +
+	"new_topics\x18\x03 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\tnewTopics\"\xad\x01\n" +
 	"\rSourceOffsets\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x127\n" +
 	"\x06groups\x18\x03 \x03(\v2\x1f.isthmus.mirror.v1.GroupOffsetsR\x06groups\x12\x14\n" +
-	"\x05ended\x18\x04 \x03(\tR\x05ended\"[\n" +
+	"\x05ended\x18\x04 \x03(\tR\x05ended\x12\x18\n" +
+	"\aisthmus\x18\x05 \x01(\bR\aisthmus\"[\n" +
 	"\fGroupOffsets\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x127\n" +
 	"\x06topics\x18\x02 \x03(\v2\x1f.isthmus.mirror.v1.TopicOffsetsR\x06topics\"m\n" +
@@ -3910,7 +3927,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\awidened\x18\x01 \x01(\bR\awidened\x12%\n" +
 	"\x0enothing_passed\x18\x02 \x01(\bR\rnothingPassed\x12\x16\n" +
 	"\x06losses\x18\x03 \x03(\tR\x06losses\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xd7\x03\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xf1\x03\n" +
 	"\fSourceStatus\x129\n" +
 	"\x06source\x18\x01 \x01(\v2!.isthmus.mirror.v1.FollowedSourceR\x06source\x12\x18\n" +
 	"\amirrors\x18\x02 \x01(\x05R\amirrors\x12\x1a\n" +
@@ -3925,7 +3942,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\ftopics_fault\x18\t \x01(\tR\vtopicsFault\x12!\n" +
 	"\ftopics_known\x18\n" +
 	" \x01(\bR\vtopicsKnown\x12\x18\n" +
-	"\aproblem\x18\v \x01(\tR\aproblemB\t\n" +
+	"\aproblem\x18\v \x01(\tR\aproblem\x12\x18\n" +
+	"\aisthmus\x18\f \x01(\bR\aisthmusB\t\n" +
 	"\a_lag_msB\x11\n" +
 	"\x0f_offsets_ms_ago\"\x95\x02\n" +
 	"\x0fPartitionStatus\x127\n" +

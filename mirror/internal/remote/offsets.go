@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // groupsAtOnce is how many consumer groups one request asks for.
@@ -60,6 +61,11 @@ func (c *Cluster) offsets(ctx context.Context, mirrors []*mirrorpb.Mirror) (*mir
 		}
 	}
 	all, count := &mirrorpb.SourceOffsets{ClusterId: strings.ToValidUTF8(v.ClusterID, "")}, 0
+	for name, t := range v.usable() { // any topic tells
+		c.readConfigs(ctx, &View{Topics: map[string]*Topic{name: t}}, []string{topic.ShareConfig})
+		all.Isthmus, fault = t.isthmus, cmp.Or(fault, t.ConfigErr)
+		break
+	}
 	for _, g := range groups {
 		offsets, n, err := c.offsetsOf(g, bySource)
 		if fault, count = cmp.Or(fault, err), count+n; count > mirroring.MaxOffsets {

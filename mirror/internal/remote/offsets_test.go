@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // mirrorsAt returns mirrors of some topics. Each has its source's name as its id.
@@ -63,7 +64,7 @@ func TestOffsetsAreReadForTheNamedGroupsAndTheMirroredTopics(t *testing.T) {
 		c, ctx := open(t, address, "consumer-groups: ['app-*', billing, unknown]"), t.Context()
 		const orders = "app-1 orders/1 7 note, billing orders/1 7 note"
 		got := c.Offsets(ctx, mirrorsAt(k, "orders"))
-		if hasOffsets(t, got, orders, ""); got.GetClusterId() != "eu" {
+		if hasOffsets(t, got, orders, ""); got.GetClusterId() != "eu" || got.GetIsthmus() {
 			t.Error(got)
 		}
 		hasOffsets(t, c.Offsets(ctx, mirrorsAt(k, "orders", "salaries")), orders, "may not leave")
@@ -74,6 +75,21 @@ func TestOffsetsAreReadForTheNamedGroupsAndTheMirroredTopics(t *testing.T) {
 		hasOffsets(t, open(t, address, "").Offsets(ctx, recreated), "", "names no consumer groups")
 	}
 	hasOffsets(t, open(t, freeport.Of(t), "consumer-groups: ['*']").Offsets(t.Context(), nil), "", "can't be reached")
+}
+
+func TestOffsetsSayThatTheSourceIsIsthmus(t *testing.T) {
+	t.Parallel()
+	k, address := startKafka(t)
+	k.ControlKey(int16(kmsg.DescribeConfigs), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.DescribeConfigsResponse)
+		resp.Resources = []kmsg.DescribeConfigsResponseResource{{
+			ResourceName: "orders", Configs: []kmsg.DescribeConfigsResponseResourceConfig{{Name: topic.ShareConfig, Value: new("default")}},
+		}}
+		return resp, nil, true
+	})
+	if got := open(t, address, "consumer-groups: [billing]").Offsets(t.Context(), mirrorsAt(k, "orders")); !got.GetIsthmus() {
+		t.Error(got)
+	}
 }
 
 func TestOneConsumerGroupHoldsUpNoOther(t *testing.T) {

@@ -187,7 +187,8 @@ func (c *Cluster) readConfigs(ctx context.Context, v *View, configs []string) {
 		}
 		// Two kinds of source behave unlike Apache Kafka. A topic of another isthmus cluster may be a mirror, with gaps. Redpanda hides the
 		// offset that begins a transaction, and its compaction recompresses batches.
-		t.Config, t.Lookalike = accepted(values), values[topic.ShareConfig] != "" || strings.HasPrefix(v.ClusterID, "redpanda.")
+		t.isthmus = values[topic.ShareConfig] != ""
+		t.Config, t.Lookalike = accepted(values), t.isthmus || strings.HasPrefix(v.ClusterID, "redpanda.")
 		t.uncopied = uncopied(r.Configs, t.Config)
 	}
 }

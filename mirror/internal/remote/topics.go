@@ -29,6 +29,7 @@ type Topic struct {
 	Config    map[string]string
 	ConfigErr error
 	Lookalike bool     // the source isn't Apache Kafka: offsets may be missing without compaction, and whole batches may be rewritten
+	isthmus   bool     // the source is a cluster of isthmus
 	uncopied  []string // NAME=VALUE of the configs that a mirror doesn't copy
 }
 

@@ -33,6 +33,7 @@ type Version struct {
 	Type       string      `json:"schemaType,omitempty"` // empty: Avro
 	References []Reference `json:"references,omitempty"`
 	Deleted    bool        `json:"-"`
+	Level      string      `json:"-"` // of its subject; empty: the registry's, which is BACKWARD
 }
 
 // Reference names a version.
@@ -98,6 +99,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer = []any{}
 	case strings.HasPrefix(path, "/schemas/ids/"):
 		code = 40403
+	case strings.HasPrefix(path, "/config/"):
+		code = 40408
 	case strings.HasPrefix(path, "/subjects/"):
 		code = 40401
 	default:
@@ -118,7 +121,7 @@ var (
 
 // answers returns them by path. Each context has its own ids. GUIDs are found in all contexts, and so are subjects that name theirs.
 func (s *Server) answers(context string, deleted bool) map[string]any {
-	all := map[string]any{"/schemas/types": []string{"AVRO"}, "/subjects": []any{}}
+	all := map[string]any{"/schemas/types": []string{"AVRO"}, "/subjects": []any{}, "/config": levelOf("BACKWARD")}
 	add := func(path string, item any) {
 		if list, _ := all[path].([]any); !slices.Contains(list, item) {
 			all[path] = append(list, item)
@@ -152,8 +155,13 @@ func (s *Server) answers(context string, deleted bool) map[string]any {
 		for _, name := range names {
 			versions := "/subjects/" + url.PathEscape(name) + "/versions"
 			add(versions, v.Version)
+			if v.Level != "" {
+				all["/config/"+url.PathEscape(name)] = levelOf(v.Level)
+			}
 			all[fmt.Sprint(versions, "/", v.Version)] = v
 		}
 	}
 	return all
 }
+
+func levelOf(level string) any { return map[string]string{"compatibilityLevel": level} }

@@ -14,7 +14,8 @@ import (
 type Standby struct {
 	Source  string   `json:"source"`
 	Group   string   `json:"group"`
-	Mirrors int64    `json:"mirrors"` // that follow, and have never had a filter
+	Isthmus bool     `json:"source_is_isthmus,omitempty"` // it may hide consumer groups. Known once offsets are followed
+	Mirrors int64    `json:"mirrors"`                     // that follow, and have never had a filter
 	Stopped []string `json:"stopped_mirrors,omitempty"`
 	LagMs   *int64   `json:"lag_ms"` // nil: unknown
 	Behind  int64    `json:"offsets_behind"`
@@ -58,7 +59,7 @@ func Standbys(listed *controlpb.ListMirrorsResponse) (all []Standby) {
 	for _, x := range listed.GetFollowed() {
 		f := x.GetSource()
 		s := Standby{
-			Source: f.GetKafka(), Group: f.GetGroup(), Mirrors: int64(x.GetMirrors()), LagMs: x.LagMs, Behind: x.GetOffsetsBehind(),
+			Source: f.GetKafka(), Group: f.GetGroup(), Isthmus: x.GetIsthmus(), Mirrors: int64(x.GetMirrors()), LagMs: x.LagMs, Behind: x.GetOffsetsBehind(),
 			Follows: f.GetOffsets(), ConsumerGroups: append([]string{}, f.GetConsumerGroups()...), LocalGroups: x.GetLocalGroups(),
 			OffsetsMsAgo: x.OffsetsMsAgo, OffsetsFault: x.GetOffsetsFault(), MaxLagMs: f.GetMaxLagMs(), Problem: x.GetProblem(),
 			TopicsUnknown: len(f.GetPatterns()) > 0 && (!x.GetTopicsKnown() || x.GetTopicsFault() != ""),
@@ -84,9 +85,9 @@ func Standbys(listed *controlpb.ListMirrorsResponse) (all []Standby) {
 	return all
 }
 
-// Whole reports whether a failover is known to lose nothing but the lag.
+// Whole reports whether a failover is known to lose no records and offsets but those of the lag.
 func (s Standby) Whole() bool {
-	return s.Problem == "" && s.LagMs != nil && s.OffsetsMsAgo != nil && s.OffsetsFault == "" && !s.TopicsUnknown &&
+	return s.Problem == "" && s.LagMs != nil && s.OffsetsMsAgo != nil && s.OffsetsFault == "" && !s.TopicsUnknown && !s.Isthmus &&
 		len(s.Stopped)+len(s.Unmirrored)+len(s.LocalGroups) == 0
 }
 
@@ -127,7 +128,11 @@ func (s Standby) String() string {
 	if len(s.LocalGroups) > 0 {
 		parts = append(parts, "not copied, because they have run here: "+words.Some(s.LocalGroups))
 	}
-	return strings.Join(parts, "; ")
+	if s.Isthmus {
+		return strings.Join(parts, "; ") + fmt.Sprintf(
+			". Users, ACLs, revocations and other groups' offsets aren't copied: isthmus standby create at %s copies everything", s.Source)
+	}
+	return strings.Join(parts, "; ") + ". Users and ACLs aren't copied"
 }
 
 // Span formats a time that may be a moment or days.

@@ -1,6 +1,7 @@
 package mirrortext
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -24,9 +25,16 @@ func TestAStandbySaysWhatAFailoverWouldLose(t *testing.T) {
 		if change != nil {
 			change(&s)
 		}
-		if s.String() != begins+want || s.Whole() != (change == nil) {
+		if s.String() != begins+want+". Users and ACLs aren't copied" || s.Whole() != (change == nil) {
 			t.Errorf("got  %s (whole: %t)\nwant %s", s, s.Whole(), begins+want)
 		}
+	}
+}
+
+func TestMirrorsAreNoWholeStandbyOfIsthmus(t *testing.T) {
+	s := Standby{Source: "eu", Isthmus: true, LagMs: new(int64(0)), Follows: true, OffsetsMsAgo: new(int64(0))}
+	if s.Whole() || !strings.Contains(s.String(), "isthmus standby create at eu") {
+		t.Errorf("%s (whole: %t)", s, s.Whole())
 	}
 }
 

@@ -33,6 +33,7 @@ func newConsumerGroupFollow() *cobra.Command {
 		Long: `follow lets consumers continue here after isthmus mirror failover, or in a migration from Kafka. SOURCE is the name in an agent's
 --source. Every 5 seconds, an agent copies the offsets of the consumer groups that consumer-groups names in the source's file. A consumer
 that moves may read some records again, and misses none that the mirror has. isthmus consumer-group import makes one move exact.
+If the file has a registry, agents also import all versions and the compatibility levels of the mirrors' subjects, every minute.
 
 A consumer group gets no copies while it has members here, or once it has committed here. The command waits for the agent's first report,
 and says which are copied. From then on, isthmus status says what a failover would lose, and has a problem if that is more than --max-lag.
