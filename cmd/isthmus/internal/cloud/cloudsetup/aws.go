@@ -95,6 +95,9 @@ func awsBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who []a
 		return nil, fmt.Errorf("write the trust policy of role %s: %w", r.name, err)
 	}
 	l.Partition = r.partition
+	if l.Standby, err = standbyOf(f.Share); err != nil {
+		return nil, err
+	}
 	if r.policy, err = policy.Permission(iam.Role(f.Access), l); err != nil {
 		return nil, fmt.Errorf("write the policy of role %s: %w", r.name, err)
 	}

@@ -75,6 +75,19 @@ func layoutOf(f client.BucketRoleFacts, o Options, spec open.Spec) policy.Layout
 	return l
 }
 
+// standbyOf returns the second bucket of a share at S3, or the zero value.
+func standbyOf(share client.Share) (policy.Place, error) {
+	share, paired := share.AtStandby()
+	if !paired {
+		return policy.Place{}, nil
+	}
+	spec, err := open.Parse(share.Bucket)
+	if err != nil {
+		return policy.Place{}, fmt.Errorf("the standby's bucket of share %s: %w", share.Name, err)
+	}
+	return policy.Place{Bucket: spec.S3.Bucket, Prefix: spec.Prefix, Region: cmp.Or(spec.S3.Region, share.Region), KMSKey: share.KMSKey}, nil
+}
+
 // agent is one identity of a group's agents.
 type agent struct {
 	cloud   string

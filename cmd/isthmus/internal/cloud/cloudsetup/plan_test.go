@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 )
 
@@ -71,6 +72,19 @@ func TestEveryCloudWithEveryBucket(t *testing.T) {
 		}}
 		p, err := Agents(offer, options, "arn:aws:sts::333333333333:assumed-role/admins/ada")
 		checkForms(t, p, err, "isthmus-agent-lab")
+	}
+}
+
+func TestARoleOfAPairedShareCoversBothBuckets(t *testing.T) {
+	const key = "arn:aws:kms:us-east-1:222222222222:key/us"
+	for _, access := range []string{"produce", "fetch", "jobs", "table"} {
+		f := agentFacts()
+		f.Access, f.Tables = access, []iam.TableScope{{Topic: "paid"}}
+		f.Share.Standby = client.BucketPlace{Bucket: "s3://acme-us/copies", Region: "us-east-1", KMSKey: key}
+		p, err := BucketRole(f, options)
+		for _, names := range []string{"arn:aws:s3:::acme-us/copies/" + f.Cluster + "/", key, "s3.us-east-1.amazonaws.com"} {
+			checkForms(t, p, err, names)
+		}
 	}
 }
 

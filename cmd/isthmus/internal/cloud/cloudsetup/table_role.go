@@ -142,6 +142,9 @@ func awsTableRole(f client.BucketRoleFacts, o Options, l policy.Layout, joined, 
 	}
 	l.Partition, r.tags = r.partition, policy.TableTags(l, f.Tables)
 	r.tags[policy.AccessTag] = l.AccessTagValue(iam.Table)
+	if l.Standby, err = standbyOf(f.Share); err != nil {
+		return nil, err
+	}
 	if r.policy, err = policy.TablePermission(l, f.Tables); err != nil {
 		return nil, fmt.Errorf("write the policy of role %s: %w", r.name, err)
 	}
