@@ -30,6 +30,7 @@ const leaderLists = 0.25
 type shape struct {
 	produce, fetch float64 // number of agents
 	jobs           float64 // the same
+	merges         float64 // how often a byte is merged
 	segments       float64 // per second
 	commits        float64 // per second, in the control plane's log
 	puts, gets     float64 // per second, without those of compaction
@@ -62,11 +63,10 @@ func (l *load) shape() (s shape) {
 	s.commits = s.segments + min(s.segments, open) // after a second without a segment, an empty commit confirms the last answer
 	s.puts = s.segments * (1 + f.HedgedPuts)
 	s.gets = s.segments * reading * (1 + f.HedgedGets)
-	merges := 2.0
-	if l.Partitions > twoMergePartitions {
-		merges = 3
+	if s.merges = 2; l.Partitions > twoMergePartitions {
+		s.merges = 3
 	}
-	s.jobs = max(1, math.Ceil(merges*l.w/mergeMiB))
+	s.jobs = max(1, math.Ceil(s.merges*l.w/mergeMiB))
 	s.mergePuts, s.mergeGets = mergePuts*l.w/1024, s.segments+mergeGets*l.w/1024
 	// The rows of a segment are sent to the leader, and from there to its followers and to every fetch agent.
 	rows := min(float64(l.Partitions), maxRows)
@@ -97,6 +97,7 @@ func (l *load) isthmus() Bill {
 	l.addBucket(&b, &s, objects)
 	l.addJournal(&b, &s)
 	l.addTables(&b, &s)
+	l.addStandby(&b, &s)
 	if l.Cloud != "r2" { // zones are those of the agents' cloud
 		l.addZones(&b, &s)
 	}

@@ -66,6 +66,7 @@ type Measured struct {
 	Buckets  []Priced      `json:"buckets"`
 	Notes    []string      `json:"notes,omitempty"` // what the costs don't include, and why
 	Storage  []ShareCost   `json:"storage"`
+	Standby  *StandbyCost  `json:"standby,omitempty"`
 	Partners []PartnerCost `json:"partners"`
 	Beside   []Beside      `json:"beside_the_model"`
 	Load     Workload      `json:"load"` // the workload that the model got
@@ -91,6 +92,7 @@ type Where struct {
 	Buckets map[string]Bucket  // of each share; those that are missing are priced like the workload's region
 	Groups  map[string][]Place // of the agents of each group; none: unknown
 	Guests  []string           // the groups whose clients are on the internet
+	Paired  []string           // the shares that have a second bucket
 }
 
 // Bucket is the bucket of a share.
@@ -147,6 +149,7 @@ func Measure(from, until time.Time, uses []Use, kept []Kept, where Where, like W
 		m.All.Cents = 100 * m.All.Cost / m.All.In
 	}
 	m.store(prices, kept)
+	m.priceStandby(prices, months)
 	m.Buckets, m.Notes = prices.explain()
 	m.Notes = append(m.priceGuests(prices, months), m.Notes...)
 	m.noteSoftDelete(prices, &like)

@@ -30,6 +30,8 @@ type Workload struct {
 	Diskless bool `json:"diskless,omitempty"`
 	// LogTable means that a diskless control plane keeps the end of its log in DynamoDB.
 	LogTable bool `json:"log_table,omitempty"`
+	// Standby means that the cluster is paired with a bucket in a second region.
+	Standby bool `json:"standby,omitempty"`
 	// SoftDelete is how long the bucket keeps deleted objects; nil: as a new bucket of the cloud does.
 	SoftDelete *time.Duration `json:"soft_delete_ns,omitempty"`
 
@@ -105,6 +107,9 @@ func newLoad(w *Workload, p *Prices) (*load, error) {
 	}
 	if w.LogTable && r.DynamoDBWrites == nil {
 		return nil, fmt.Errorf("log table: it is in DynamoDB, and the prices have no dynamodb_million_writes for %s", w.place())
+	}
+	if w.Standby && (w.place().Cloud != AWS || r.Egress == nil) {
+		return nil, fmt.Errorf("standby: it needs a region of AWS whose prices have egress_gb, which %s is not", w.place())
 	}
 	l := &load{Workload: w, p: p, r: r, w: w.Write / w.Compression, rd: w.Read / w.Compression, seconds: p.MonthHours * 3600}
 	l.written, l.read = l.month(l.w), l.month(l.rd)

@@ -122,6 +122,7 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) { // ISTHMUS_DISKLESS and ISTHMUS_LOG_TABLE are meant for a control node
 		f.BoolVar(&c.w.Diskless, "diskless", false, "the control nodes run with --diskless")
 		f.BoolVar(&c.w.LogTable, "log-table", false, "with --diskless: the control nodes run with --log-table")
+		f.BoolVar(&c.w.Standby, "standby", false, "the cluster has a standby in a second region")
 	})
 	f.IntVar(&c.w.Tables, "tables", 0, "keep all records as tables too, in this number of topics")
 	units.DurationVar(f, &c.freshness, "freshness", table.DefaultFreshness, "freshness of these tables")
@@ -136,7 +137,7 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 // estimateFlags returns the given flags that only an estimate uses. A cluster reports these figures itself.
 func (c *costCommand) estimateFlags() (flags []string) {
 	for _, name := range []string{
-		"write", "read", "fanout", "compression", "zones", "zone-aware", "partitions", "shares", "read-groups", "diskless", "log-table", "tables", "freshness",
+		"write", "read", "fanout", "compression", "zones", "zone-aware", "partitions", "shares", "read-groups", "diskless", "log-table", "standby", "tables", "freshness",
 	} {
 		if c.given(name) {
 			flags = append(flags, "--"+name)

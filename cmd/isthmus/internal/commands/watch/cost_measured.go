@@ -41,7 +41,7 @@ func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) 
 		return err
 	}
 	w := c.w
-	w.Tables = 0                          // the cluster has its own
+	w.Tables, w.Standby = 0, false        // the cluster has its own
 	w.Diskless, w.LogTable = false, false // only the requests of agents are measured
 	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/(1<<20)
 	if err := c.place(&w, p); err != nil {
@@ -114,6 +114,9 @@ func whereIs(access client.AccessConfig, agents []client.Agent, p *cost.Prices) 
 	w := cost.Where{Buckets: map[string]cost.Bucket{}, Groups: map[string][]cost.Place{}}
 	for _, s := range access.Shares {
 		w.Buckets[s.Name] = cost.Bucket{URL: s.Bucket, Region: s.Region}
+		if s.Standby.Bucket != "" {
+			w.Paired = append(w.Paired, s.Name)
+		}
 	}
 	for _, g := range access.Guests {
 		w.Guests = append(w.Guests, g.Group)
@@ -182,6 +185,11 @@ func printMeasured(o *cli.Operator, m *cost.Measured) error {
 		if err := o.Print(nil, "STORED NOW\tSIZE\tOBJECTS\tGARBAGE\tITS OBJECTS\tTABLES\tA MONTH", rows); err != nil {
 			return err
 		}
+	}
+	if s := m.Standby; s != nil {
+		fmt.Fprintln(o.Out)
+		printParagraph(o, "The standby adds %s a month for copying at this rate (%s in this time), and %s for storage.",
+			money(m, s.Month), gib(s.Copied), money(m, s.StorageMonth))
 	}
 	if err := printPartners(o, m); err != nil || len(m.Beside) == 0 {
 		return err
