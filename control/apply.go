@@ -108,6 +108,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.access.EncryptIfDue(op.Encrypt.GetShare())
 	case *controlpb.Command_Enforce:
 		s.access.Enforce(s.rolesOfGroups())
+	case *controlpb.Command_Late:
+		r.setStatus(s.changeLate(op.Late, c.GetBy()))
 	case *controlpb.Command_Erasure:
 		s.startErasure(op.Erasure.GetStart(), c.GetBy(), &r)
 	case *controlpb.Command_Pair:

@@ -44,6 +44,7 @@ type placement struct {
 	// adjacent.
 	lastTopic   *topicEntry
 	lastGranted bool
+	recoveries  []string // of late records into that topic; see late_recover.go
 
 	// The partition whose rows are being placed.
 	partition     topic.Partition
@@ -78,10 +79,10 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 		}
 		if a, decided := pl.answerMirrored(i, r); decided {
 			answers[i] = a
-		} else if pl.log == nil || pl.schemasFit(i) {
+		} else if pl.log == nil || (pl.fitsRecovery(r) && pl.schemasFit(i)) {
 			answers[i] = pl.answerRow(r, pl.room())
 		} else if answers[i] = pl.answerRow(r, 0); answers[i].Code == kafka.NotEnoughReplicas {
-			// The topic doesn't accept the row's schemas. answerRow ran with no room, so it placed nothing, but a duplicate still got its offset.
+			// The topic doesn't accept the row. answerRow ran with no room, so it placed nothing, but a duplicate still got its offset.
 			answers[i].Code = kafka.PolicyViolation
 		}
 	}
@@ -110,6 +111,7 @@ func (pl *placement) startPartition(at topic.Partition) {
 	if t != pl.lastTopic {
 		pl.lastTopic = t
 		pl.lastGranted = t.topic.Share == pl.commit.GetShare() && s.mayPlace(pl.session, pl.binding, t, s.clock.Now())
+		pl.recoveries = s.late.byTarget[t.topic.ID]
 		pl.startMirror(t)
 	}
 	if !pl.lastGranted {
@@ -178,6 +180,7 @@ func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	}
 	if a.Verdict == segment.Placed {
 		pl.add(r, end)
+		pl.countRecovered(r)
 	}
 	return a
 }

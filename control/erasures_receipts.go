@@ -88,7 +88,7 @@ func (x *Receipts) receipt(e *controlpb.Erasure) *controlpb.Receipt {
 			Incarnation: q.GetIncarnation(), Fields: q.GetFields(), Values: q.GetValues(), Now: q.GetNow(), Topics: slices.Clone(q.GetTopics()),
 		},
 	}}
-	incomplete := slices.ContainsFunc(q.GetTopics(), func(t *controlpb.ErasedTopic) bool {
+	incomplete := e.GetLateRecords() || slices.ContainsFunc(q.GetTopics(), func(t *controlpb.ErasedTopic) bool {
 		return slices.ContainsFunc(t.GetPartitions(), func(p *controlpb.ErasedPartition) bool { return len(p.GetUnjudged()) > 0 })
 	})
 	copies := slices.SortedStableFunc(x.s.erasures.copiesOf(e.GetNumber()), func(a, b *controlpb.ErasedCopy) int {
@@ -225,6 +225,9 @@ func (x *Receipts) beyond(e *controlpb.Erasure) []string {
 	}
 	if former := s.FormerStandby(); former != "" {
 		all = append(all, "what a removed standby has left in "+former)
+	}
+	if e.GetLateRecords() {
+		all = append(all, "the late records that isthmus recover has appended since, also to TOPIC-late: erase again")
 	}
 	if s.limits.Meta.Incarnation > 1 {
 		all = append(all, "objects from before the cluster's restore that its index doesn't know, because sweeps spare them")

@@ -171,6 +171,7 @@ func (s *State) forgetMirror(id topic.ID) {
 	}
 	s.listMirror(m, false)
 	s.schedule.Delete(watchTimer(m))
+	s.endWatch(m)
 	for key := range base.Each(&s.mirrors.positions, string(id[:])) {
 		if partitionOfKey(key).Topic != id {
 			break

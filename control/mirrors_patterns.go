@@ -168,6 +168,7 @@ func (s *State) isCopiedCluster(f *mirrorpb.FollowedSource, cluster string) bool
 
 // forgetPatternsIn removes the patterns of a deleted share, because a later share may get its name.
 func (s *State) forgetPatternsIn(share string) {
+	s.late.forgetPatternsIn(share)
 	for _, f := range s.mirrors.followed.Values() {
 		f = shallowCopy(f)
 		f.Patterns = base.Those(f.GetPatterns(), func(p *mirrorpb.Pattern) bool { return p.GetShare() != share })

@@ -180,7 +180,7 @@ func (h registryHost) OutsideName(t *topic.Topic) string {
 	if m := h.s.mirrors.of(t.ID); fromKafka(m) && (m.GetState() != promoted || m.GetFailedOver()) {
 		return m.GetSource().GetTopic()
 	}
-	return t.Name
+	return cmp.Or(h.s.late.nameAtKafka(t.ID), t.Name)
 }
 
 // Filter implements registry.Host.

@@ -45,6 +45,9 @@ func (s *State) changePair(c *controlpb.PairCommand, by *controlpb.Author) base.
 // SwapBuckets makes the standby's bucket the active one, for the cluster and each share. A restore calls it once, before it saves a state
 // that has a pair. failover is nil for a switch.
 func (s *State) SwapBuckets(failover *controlpb.Failover) {
+	if failover != nil {
+		s.noteFork()
+	}
 	s.access.SwapBuckets(failover)
 	s.moveTables(func(string) bool { return true })
 }

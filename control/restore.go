@@ -59,6 +59,7 @@ func (v *versions) mixesLeaders(rules uint32) bool {
 // newKey. Unless the state is complete, it also aborts all transactions, and suspends all groups and people.
 func (s *State) BeginIncarnation(incarnation uint32, from Origin, newKey func() []byte) {
 	complete, undone := s.Complete(from), s.Undoes(from.Later)
+	defer s.noteResumed(s.limits.Meta.Incarnation)
 	s.endLeases(func(*lease) bool { return true })
 	var live []uint64
 	s.sessions.byID.Scan(func(id uint64, x *session) bool {

@@ -63,6 +63,7 @@ type State struct {
 	mirrors   mirrorTable   // mirrors.go
 
 	erasures erasureBook // erasures.go
+	late     lateTable   // late.go
 
 	departures departureTable // sessions_roles.go
 
@@ -102,6 +103,7 @@ func NewState(limits base.Limits) *State {
 		tables:    newTableCatalog(),
 		mirrors:   mirrorTable{ofSource: topicLists{}, ofKafka: topicLists{}, ofGroup: topicLists{}, inShare: topicLists{}, failedOver: topicLists{}},
 		erasures:  newErasureBook(schedule),
+		late:      lateTable{byTarget: map[topic.ID][]string{}},
 		producers: newProducerTable(budgets),
 		issuer:    idIssuer{next: firstProducer, rangeStart: firstProducer, names: names},
 		transactions: transactionTable{
@@ -126,7 +128,7 @@ func (s *State) parts() []base.Part {
 	a := s.access.Parts()
 	return []base.Part{
 		a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas, mirrorsPart{s}, a.File, a.Revocations, a.Guests,
-		followedPart{s}, a.Suspension, a.Encryption, hashesPart{s}, &s.erasures, &s.departures, a.Pair,
+		followedPart{s}, a.Suspension, a.Encryption, hashesPart{s}, &s.erasures, &s.departures, a.Pair, &s.late,
 	}
 }
 

@@ -52,6 +52,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 		return
 	}
 	s.mirrorTrimmed(t.topic.ID, done)
+	s.trimLate(t, done)
 	s.keepDeleted(t.topic.ID, done)
 	s.startsRaised(t.topic.ID, done, byTrim, r)
 	// The topic's Iceberg table may keep rows longer than the topic. If it loses such rows, audit the deletion even if no log start has

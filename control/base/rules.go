@@ -83,6 +83,7 @@ const (
 	DerivedSchemaRules  = 18 // filtered mirrors get derived schemas, and an outside registry is asked about built-in ids
 	TableHoldRules      = 18 // retention waits for tables
 	LostRoleRules       = 18 // the state remembers which roles each group has served
+	LateRules           = 18 // the state counts the late records that are recovered
 	EraseOffsetsRules   = 18 // erasures remove records by their offsets
 	PairRules           = 18 // a second bucket is paired with the cluster's
 	LostSourceRules     = 18 // a followed source's subjects are imported, and its transactions end as after a restore

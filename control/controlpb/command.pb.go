@@ -140,6 +140,7 @@ type Command struct {
 	//	*Command_Encrypt
 	//	*Command_Enforce
 	//	*Command_Erasure
+	//	*Command_Late
 	//	*Command_ConfirmStop
 	//	*Command_Pair
 	Op            isCommand_Op `protobuf_oneof:"op"`
@@ -657,6 +658,15 @@ func (x *Command) GetErasure() *ErasureCommand {
 	return nil
 }
 
+func (x *Command) GetLate() *ChangeLateRequest {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Late); ok {
+			return x.Late
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetConfirmStop() *ConfirmStopCommand {
 	if x != nil {
 		if x, ok := x.Op.(*Command_ConfirmStop); ok {
@@ -883,6 +893,10 @@ type Command_Erasure struct {
 	Erasure *ErasureCommand `protobuf:"bytes,52,opt,name=erasure,proto3,oneof"`
 }
 
+type Command_Late struct {
+	Late *ChangeLateRequest `protobuf:"bytes,61,opt,name=late,proto3,oneof"`
+}
+
 type Command_ConfirmStop struct {
 	ConfirmStop *ConfirmStopCommand `protobuf:"bytes,56,opt,name=confirm_stop,json=confirmStop,proto3,oneof"`
 }
@@ -992,6 +1006,8 @@ func (*Command_Encrypt) isCommand_Op() {}
 func (*Command_Enforce) isCommand_Op() {}
 
 func (*Command_Erasure) isCommand_Op() {}
+
+func (*Command_Late) isCommand_Op() {}
 
 func (*Command_ConfirmStop) isCommand_Op() {}
 
@@ -4061,10 +4077,10 @@ var File_control_controlpb_command_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a#control/controlpb/access_file.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a control/controlpb/erasures.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/mirrors.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a\x1fcontrol/controlpb/standby.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
+	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a#control/controlpb/access_file.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a control/controlpb/erasures.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1ccontrol/controlpb/late.proto\x1a\x1fcontrol/controlpb/mirrors.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a\x1fcontrol/controlpb/standby.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xbf\x1e\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xfc\x1e\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12*\n" +
 	"\x02by\x18d \x01(\v2\x1a.isthmus.control.v1.AuthorR\x02by\x12;\n" +
@@ -4130,7 +4146,8 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"accessFile\x12>\n" +
 	"\aencrypt\x182 \x01(\v2\".isthmus.control.v1.EncryptCommandH\x00R\aencrypt\x12>\n" +
 	"\aenforce\x183 \x01(\v2\".isthmus.control.v1.EnforceCommandH\x00R\aenforce\x12>\n" +
-	"\aerasure\x184 \x01(\v2\".isthmus.control.v1.ErasureCommandH\x00R\aerasure\x12K\n" +
+	"\aerasure\x184 \x01(\v2\".isthmus.control.v1.ErasureCommandH\x00R\aerasure\x12;\n" +
+	"\x04late\x18= \x01(\v2%.isthmus.control.v1.ChangeLateRequestH\x00R\x04late\x12K\n" +
 	"\fconfirm_stop\x188 \x01(\v2&.isthmus.control.v1.ConfirmStopCommandH\x00R\vconfirmStop\x125\n" +
 	"\x04pair\x18< \x01(\v2\x1f.isthmus.control.v1.PairCommandH\x00R\x04pairB\x04\n" +
 	"\x02op\"j\n" +
@@ -4476,22 +4493,23 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	(*MirrorsCommand)(nil),          // 63: isthmus.control.v1.MirrorsCommand
 	(*AccessFileCommand)(nil),       // 64: isthmus.control.v1.AccessFileCommand
 	(*ErasureCommand)(nil),          // 65: isthmus.control.v1.ErasureCommand
-	(*PairCommand)(nil),             // 66: isthmus.control.v1.PairCommand
-	(*LoginRequest)(nil),            // 67: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 68: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 69: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 70: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 71: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 72: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 73: isthmus.control.v1.CompactedPartition
-	(*CheckedObject)(nil),           // 74: isthmus.control.v1.CheckedObject
-	(*IndexEntry)(nil),              // 75: isthmus.control.v1.IndexEntry
-	(*ProducerEpoch)(nil),           // 76: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 77: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 78: isthmus.control.v1.WallChange
-	(*GrantsSeen)(nil),              // 79: isthmus.control.v1.GrantsSeen
-	(*AuditEvent)(nil),              // 80: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 81: isthmus.control.v1.ShareMeter
+	(*ChangeLateRequest)(nil),       // 66: isthmus.control.v1.ChangeLateRequest
+	(*PairCommand)(nil),             // 67: isthmus.control.v1.PairCommand
+	(*LoginRequest)(nil),            // 68: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 69: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 70: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 71: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 72: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 73: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 74: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 75: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 76: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 77: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 78: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 79: isthmus.control.v1.WallChange
+	(*GrantsSeen)(nil),              // 80: isthmus.control.v1.GrantsSeen
+	(*AuditEvent)(nil),              // 81: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 82: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
@@ -4547,44 +4565,45 @@ var file_control_controlpb_command_proto_depIdxs = []int32{
 	45, // 50: isthmus.control.v1.Command.encrypt:type_name -> isthmus.control.v1.EncryptCommand
 	44, // 51: isthmus.control.v1.Command.enforce:type_name -> isthmus.control.v1.EnforceCommand
 	65, // 52: isthmus.control.v1.Command.erasure:type_name -> isthmus.control.v1.ErasureCommand
-	37, // 53: isthmus.control.v1.Command.confirm_stop:type_name -> isthmus.control.v1.ConfirmStopCommand
-	66, // 54: isthmus.control.v1.Command.pair:type_name -> isthmus.control.v1.PairCommand
-	67, // 55: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	46, // 56: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	68, // 57: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	7,  // 58: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
-	69, // 59: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	70, // 60: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	71, // 61: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	72, // 62: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	70, // 63: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	73, // 64: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	15, // 65: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	74, // 66: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
-	75, // 67: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
-	75, // 68: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
-	47, // 69: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	76, // 70: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	68, // 71: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	23, // 72: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	23, // 73: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	68, // 74: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	28, // 75: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	26, // 76: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	28, // 77: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	29, // 78: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	33, // 79: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	77, // 80: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	78, // 81: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	79, // 82: isthmus.control.v1.ChangeWallsCommand.was:type_name -> isthmus.control.v1.GrantsSeen
-	80, // 83: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	43, // 84: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	81, // 85: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	66, // 53: isthmus.control.v1.Command.late:type_name -> isthmus.control.v1.ChangeLateRequest
+	37, // 54: isthmus.control.v1.Command.confirm_stop:type_name -> isthmus.control.v1.ConfirmStopCommand
+	67, // 55: isthmus.control.v1.Command.pair:type_name -> isthmus.control.v1.PairCommand
+	68, // 56: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	46, // 57: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	69, // 58: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	7,  // 59: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
+	70, // 60: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	71, // 61: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	72, // 62: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	73, // 63: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	71, // 64: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	74, // 65: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	15, // 66: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	75, // 67: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	76, // 68: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	76, // 69: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	47, // 70: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	77, // 71: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	69, // 72: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	23, // 73: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	23, // 74: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	69, // 75: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	28, // 76: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	26, // 77: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	28, // 78: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	29, // 79: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	33, // 80: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	78, // 81: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	79, // 82: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	80, // 83: isthmus.control.v1.ChangeWallsCommand.was:type_name -> isthmus.control.v1.GrantsSeen
+	81, // 84: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	43, // 85: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	82, // 86: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	87, // [87:87] is the sub-list for method output_type
+	87, // [87:87] is the sub-list for method input_type
+	87, // [87:87] is the sub-list for extension type_name
+	87, // [87:87] is the sub-list for extension extendee
+	0,  // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -4601,6 +4620,7 @@ func file_control_controlpb_command_proto_init() {
 	file_control_controlpb_erasures_proto_init()
 	file_control_controlpb_invitations_proto_init()
 	file_control_controlpb_labels_proto_init()
+	file_control_controlpb_late_proto_init()
 	file_control_controlpb_mirrors_proto_init()
 	file_control_controlpb_schemas_proto_init()
 	file_control_controlpb_share_groups_proto_init()
@@ -4661,6 +4681,7 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_Encrypt)(nil),
 		(*Command_Enforce)(nil),
 		(*Command_Erasure)(nil),
+		(*Command_Late)(nil),
 		(*Command_ConfirmStop)(nil),
 		(*Command_Pair)(nil),
 	}

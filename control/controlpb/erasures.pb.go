@@ -508,6 +508,7 @@ type Erasure struct {
 	OffsetsForgotten bool                   `protobuf:"varint,6,opt,name=offsets_forgotten,json=offsetsForgotten,proto3" json:"offsets_forgotten,omitempty"` // request no longer has offsets and tombstones
 	Forget           int64                  `protobuf:"varint,7,opt,name=forget,proto3" json:"forget,omitempty"`                                             // when the state next tries to forget them; 0: never
 	Records          int64                  `protobuf:"varint,8,opt,name=records,proto3" json:"records,omitempty"`                                           // how many offsets it names
+	LateRecords      bool                   `protobuf:"varint,12,opt,name=late_records,json=lateRecords,proto3" json:"late_records,omitempty"`               // late records, which it has not seen, were appended afterwards
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -596,6 +597,13 @@ func (x *Erasure) GetRecords() int64 {
 		return x.Records
 	}
 	return 0
+}
+
+func (x *Erasure) GetLateRecords() bool {
+	if x != nil {
+		return x.LateRecords
+	}
+	return false
 }
 
 // ErasedCopy is the progress of an erasure in a topic or a mirror, and in its table. Times are state times, and 0 means not yet.
@@ -1299,7 +1307,7 @@ const file_control_controlpb_erasures_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\x04R\x06number\"O\n" +
 	"\x0eErasureCommand\x12=\n" +
-	"\x05start\x18\x01 \x01(\v2'.isthmus.control.v1.StartErasureRequestR\x05start\"\x8f\x02\n" +
+	"\x05start\x18\x01 \x01(\v2'.isthmus.control.v1.StartErasureRequestR\x05start\"\xb2\x02\n" +
 	"\aErasure\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12A\n" +
 	"\arequest\x18\x02 \x01(\v2'.isthmus.control.v1.StartErasureRequestR\arequest\x12\x1a\n" +
@@ -1308,7 +1316,8 @@ const file_control_controlpb_erasures_proto_rawDesc = "" +
 	"\x05ended\x18\x05 \x01(\x03R\x05ended\x12+\n" +
 	"\x11offsets_forgotten\x18\x06 \x01(\bR\x10offsetsForgotten\x12\x16\n" +
 	"\x06forget\x18\a \x01(\x03R\x06forget\x12\x18\n" +
-	"\arecords\x18\b \x01(\x03R\arecords\"\xcf\x04\n" +
+	"\arecords\x18\b \x01(\x03R\arecords\x12!\n" +
+	"\flate_records\x18\f \x01(\bR\vlateRecords\"\xcf\x04\n" +
 	"\n" +
 	"ErasedCopy\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +

@@ -1259,9 +1259,10 @@ type Report struct {
 	Answers           []*Answer              `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
 	SecretFingerprint string                 `protobuf:"bytes,5,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // of its secret for hashes; empty: it has none
 	Followed          []*SourceReport        `protobuf:"bytes,6,rep,name=followed,proto3" json:"followed,omitempty"`
-	Lists             []string               `protobuf:"bytes,7,rep,name=lists,proto3" json:"lists,omitempty"`                                       // the names of those that it has
-	AnswersHashes     bool                   `protobuf:"varint,8,opt,name=answers_hashes,json=answersHashes,proto3" json:"answers_hashes,omitempty"` // it knows HashQuestion
-	Hashes            *searchpb.Hashes       `protobuf:"bytes,9,opt,name=hashes,proto3" json:"hashes,omitempty"`                                     // for the only one of answers. They aren't in it, because other answers enter the log
+	Lists             []string               `protobuf:"bytes,7,rep,name=lists,proto3" json:"lists,omitempty"`                                                                                                           // the names of those that it has
+	AnswersHashes     bool                   `protobuf:"varint,8,opt,name=answers_hashes,json=answersHashes,proto3" json:"answers_hashes,omitempty"`                                                                     // it knows HashQuestion
+	Hashes            *searchpb.Hashes       `protobuf:"bytes,9,opt,name=hashes,proto3" json:"hashes,omitempty"`                                                                                                         // for the only one of answers. They aren't in it, because other answers enter the log
+	SourceFiles       map[string]string      `protobuf:"bytes,10,rep,name=source_files,json=sourceFiles,proto3" json:"source_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the path of each of sources
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1355,6 +1356,13 @@ func (x *Report) GetAnswersHashes() bool {
 func (x *Report) GetHashes() *searchpb.Hashes {
 	if x != nil {
 		return x.Hashes
+	}
+	return nil
+}
+
+func (x *Report) GetSourceFiles() map[string]string {
+	if x != nil {
+		return x.SourceFiles
 	}
 	return nil
 }
@@ -1849,7 +1857,7 @@ type Progress struct {
 	Stop             string                 `protobuf:"bytes,4,opt,name=stop,proto3" json:"stop,omitempty"`                                                                                                               // why the mirror can't be right any more
 	SourcePartitions int32                  `protobuf:"varint,5,opt,name=source_partitions,json=sourcePartitions,proto3" json:"source_partitions,omitempty"`                                                              // at Kafka; 0: not said
 	SourceConfig     map[string]string      `protobuf:"bytes,6,rep,name=source_config,json=sourceConfig,proto3" json:"source_config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // at Kafka: the values of mirroring.Configs; empty: not said
-	Recreated        int64                  `protobuf:"varint,7,opt,name=recreated,proto3" json:"recreated,omitempty"`                                                                                                    // see Status
+	Recreated        int64                  `protobuf:"varint,7,opt,name=recreated,proto3" json:"recreated,omitempty"`                                                                                                    // ignored. Agents before 0.7 send it
 	KeyLack          KeyLack                `protobuf:"varint,8,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
 	Listed           *Listed                `protobuf:"bytes,9,opt,name=listed,proto3" json:"listed,omitempty"` // from rules 18 on
 	unknownFields    protoimpl.UnknownFields
@@ -3023,6 +3031,7 @@ type Status struct {
 	CopiesAgain    bool               `protobuf:"varint,33,opt,name=copies_again,json=copiesAgain,proto3" json:"copies_again,omitempty"`               // readers wait for some of the offsets that it has had
 	Recopy         *Recopy            `protobuf:"bytes,34,opt,name=recopy,proto3" json:"recopy,omitempty"`                                             // only for a person who may change it
 	KeyLack        KeyLack            `protobuf:"varint,35,opt,name=key_lack,json=keyLack,proto3,enum=isthmus.mirror.v1.KeyLack" json:"key_lack,omitempty"`
+	SourceFile     string             `protobuf:"bytes,36,opt,name=source_file,json=sourceFile,proto3" json:"source_file,omitempty"` // of a promoted mirror, for those who act for its group: the path as an agent knows it
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3293,6 +3302,13 @@ func (x *Status) GetKeyLack() KeyLack {
 		return x.KeyLack
 	}
 	return KeyLack_KEY_LACK_UNSPECIFIED
+}
+
+func (x *Status) GetSourceFile() string {
+	if x != nil {
+		return x.SourceFile
+	}
+	return ""
 }
 
 // Recopy says what it would mean to copy a mirror's source again.
@@ -3708,7 +3724,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\rfrom_checksum\x18\v \x01(\aR\ffromChecksum\x12\x1a\n" +
 	"\bchecksum\x18\f \x01(\aR\bchecksum\x12\x1c\n" +
 	"\tcompacted\x18\r \x01(\bR\tcompacted\x121\n" +
-	"\x06counts\x18\x0e \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\"\x82\x03\n" +
+	"\x06counts\x18\x0e \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\"\x91\x04\n" +
 	"\x06Report\x12\x18\n" +
 	"\asources\x18\x01 \x03(\tR\asources\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x125\n" +
@@ -3718,7 +3734,12 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\bfollowed\x18\x06 \x03(\v2\x1f.isthmus.mirror.v1.SourceReportR\bfollowed\x12\x14\n" +
 	"\x05lists\x18\a \x03(\tR\x05lists\x12%\n" +
 	"\x0eanswers_hashes\x18\b \x01(\bR\ranswersHashes\x121\n" +
-	"\x06hashes\x18\t \x01(\v2\x19.isthmus.search.v1.HashesR\x06hashes\"\xf0\x01\n" +
+	"\x06hashes\x18\t \x01(\v2\x19.isthmus.search.v1.HashesR\x06hashes\x12M\n" +
+	"\fsource_files\x18\n" +
+	" \x03(\v2*.isthmus.mirror.v1.Report.SourceFilesEntryR\vsourceFiles\x1a>\n" +
+	"\x10SourceFilesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf0\x01\n" +
 	"\x0eFollowedSource\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
 	"\x05kafka\x18\x02 \x01(\tR\x05kafka\x12\x18\n" +
@@ -3878,7 +3899,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xf3\t\n" +
+	"\t_position\"\x94\n" +
+	"\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3919,7 +3941,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06paused\x18  \x01(\bR\x06paused\x12!\n" +
 	"\fcopies_again\x18! \x01(\bR\vcopiesAgain\x121\n" +
 	"\x06recopy\x18\" \x01(\v2\x19.isthmus.mirror.v1.RecopyR\x06recopy\x125\n" +
-	"\bkey_lack\x18# \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLackB\t\n" +
+	"\bkey_lack\x18# \x01(\x0e2\x1a.isthmus.mirror.v1.KeyLackR\akeyLack\x12\x1f\n" +
+	"\vsource_file\x18$ \x01(\tR\n" +
+	"sourceFileB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_agoB\x12\n" +
 	"\x10_answered_ms_agoJ\x04\b\x18\x10\x19\"w\n" +
@@ -3985,7 +4009,7 @@ func file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP() []byte {
 }
 
 var file_internal_mirroring_mirrorpb_mirror_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(Older)(0),                 // 0: isthmus.mirror.v1.Older
 	(State)(0),                 // 1: isthmus.mirror.v1.State
@@ -4026,11 +4050,12 @@ var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(*Recopy)(nil),             // 36: isthmus.mirror.v1.Recopy
 	(*SourceStatus)(nil),       // 37: isthmus.mirror.v1.SourceStatus
 	(*PartitionStatus)(nil),    // 38: isthmus.mirror.v1.PartitionStatus
-	nil,                        // 39: isthmus.mirror.v1.Progress.SourceConfigEntry
-	nil,                        // 40: isthmus.mirror.v1.Assignment.ConfigEntry
-	nil,                        // 41: isthmus.mirror.v1.SourceTopic.ConfigEntry
-	(*searchpb.Hashes)(nil),    // 42: isthmus.search.v1.Hashes
-	(*searchpb.Condition)(nil), // 43: isthmus.search.v1.Condition
+	nil,                        // 39: isthmus.mirror.v1.Report.SourceFilesEntry
+	nil,                        // 40: isthmus.mirror.v1.Progress.SourceConfigEntry
+	nil,                        // 41: isthmus.mirror.v1.Assignment.ConfigEntry
+	nil,                        // 42: isthmus.mirror.v1.SourceTopic.ConfigEntry
+	(*searchpb.Hashes)(nil),    // 43: isthmus.search.v1.Hashes
+	(*searchpb.Condition)(nil), // 44: isthmus.search.v1.Condition
 }
 var file_internal_mirroring_mirrorpb_mirror_proto_depIdxs = []int32{
 	4,  // 0: isthmus.mirror.v1.Mirror.source:type_name -> isthmus.mirror.v1.Source
@@ -4046,49 +4071,50 @@ var file_internal_mirroring_mirrorpb_mirror_proto_depIdxs = []int32{
 	21, // 10: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
 	31, // 11: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
 	16, // 12: isthmus.mirror.v1.Report.followed:type_name -> isthmus.mirror.v1.SourceReport
-	42, // 13: isthmus.mirror.v1.Report.hashes:type_name -> isthmus.search.v1.Hashes
-	15, // 14: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
-	5,  // 15: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
-	17, // 16: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
-	31, // 17: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
-	18, // 18: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
-	19, // 19: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
-	20, // 20: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
-	23, // 21: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
-	39, // 22: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
-	2,  // 23: isthmus.mirror.v1.Progress.key_lack:type_name -> isthmus.mirror.v1.KeyLack
-	22, // 24: isthmus.mirror.v1.Progress.listed:type_name -> isthmus.mirror.v1.Listed
-	12, // 25: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
-	24, // 26: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
-	26, // 27: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
-	27, // 28: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
-	29, // 29: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
-	14, // 30: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
-	7,  // 31: isthmus.mirror.v1.Work.lists:type_name -> isthmus.mirror.v1.List
-	3,  // 32: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
-	40, // 33: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
-	8,  // 34: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
-	28, // 35: isthmus.mirror.v1.Positions.bounds:type_name -> isthmus.mirror.v1.Bounds
-	30, // 36: isthmus.mirror.v1.Question.hash:type_name -> isthmus.mirror.v1.HashQuestion
-	43, // 37: isthmus.mirror.v1.HashQuestion.condition:type_name -> isthmus.search.v1.Condition
-	32, // 38: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
-	41, // 39: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
-	34, // 40: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
-	33, // 41: isthmus.mirror.v1.SourceTopic.formats:type_name -> isthmus.mirror.v1.Formats
-	3,  // 42: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
-	38, // 43: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
-	10, // 44: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
-	0,  // 45: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
-	36, // 46: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
-	2,  // 47: isthmus.mirror.v1.Status.key_lack:type_name -> isthmus.mirror.v1.KeyLack
-	14, // 48: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
-	32, // 49: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
-	8,  // 50: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	43, // 13: isthmus.mirror.v1.Report.hashes:type_name -> isthmus.search.v1.Hashes
+	39, // 14: isthmus.mirror.v1.Report.source_files:type_name -> isthmus.mirror.v1.Report.SourceFilesEntry
+	15, // 15: isthmus.mirror.v1.FollowedSource.patterns:type_name -> isthmus.mirror.v1.Pattern
+	5,  // 16: isthmus.mirror.v1.Pattern.settings:type_name -> isthmus.mirror.v1.Settings
+	17, // 17: isthmus.mirror.v1.SourceReport.offsets:type_name -> isthmus.mirror.v1.SourceOffsets
+	31, // 18: isthmus.mirror.v1.SourceReport.new_topics:type_name -> isthmus.mirror.v1.Answer
+	18, // 19: isthmus.mirror.v1.SourceOffsets.groups:type_name -> isthmus.mirror.v1.GroupOffsets
+	19, // 20: isthmus.mirror.v1.GroupOffsets.topics:type_name -> isthmus.mirror.v1.TopicOffsets
+	20, // 21: isthmus.mirror.v1.TopicOffsets.partitions:type_name -> isthmus.mirror.v1.PartitionOffset
+	23, // 22: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
+	40, // 23: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
+	2,  // 24: isthmus.mirror.v1.Progress.key_lack:type_name -> isthmus.mirror.v1.KeyLack
+	22, // 25: isthmus.mirror.v1.Progress.listed:type_name -> isthmus.mirror.v1.Listed
+	12, // 26: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
+	24, // 27: isthmus.mirror.v1.PartitionProgress.found_start:type_name -> isthmus.mirror.v1.FoundStart
+	26, // 28: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
+	27, // 29: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
+	29, // 30: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
+	14, // 31: isthmus.mirror.v1.Work.followed:type_name -> isthmus.mirror.v1.FollowedSource
+	7,  // 32: isthmus.mirror.v1.Work.lists:type_name -> isthmus.mirror.v1.List
+	3,  // 33: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
+	41, // 34: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
+	8,  // 35: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
+	28, // 36: isthmus.mirror.v1.Positions.bounds:type_name -> isthmus.mirror.v1.Bounds
+	30, // 37: isthmus.mirror.v1.Question.hash:type_name -> isthmus.mirror.v1.HashQuestion
+	44, // 38: isthmus.mirror.v1.HashQuestion.condition:type_name -> isthmus.search.v1.Condition
+	32, // 39: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
+	42, // 40: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
+	34, // 41: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
+	33, // 42: isthmus.mirror.v1.SourceTopic.formats:type_name -> isthmus.mirror.v1.Formats
+	3,  // 43: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
+	38, // 44: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
+	10, // 45: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
+	0,  // 46: isthmus.mirror.v1.Status.older:type_name -> isthmus.mirror.v1.Older
+	36, // 47: isthmus.mirror.v1.Status.recopy:type_name -> isthmus.mirror.v1.Recopy
+	2,  // 48: isthmus.mirror.v1.Status.key_lack:type_name -> isthmus.mirror.v1.KeyLack
+	14, // 49: isthmus.mirror.v1.SourceStatus.source:type_name -> isthmus.mirror.v1.FollowedSource
+	32, // 50: isthmus.mirror.v1.SourceStatus.unmirrored:type_name -> isthmus.mirror.v1.SourceTopic
+	8,  // 51: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
+	52, // [52:52] is the sub-list for method output_type
+	52, // [52:52] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_internal_mirroring_mirrorpb_mirror_proto_init() }
@@ -4108,7 +4134,7 @@ func file_internal_mirroring_mirrorpb_mirror_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc), len(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   39,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
