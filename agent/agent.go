@@ -96,6 +96,7 @@ type Agent struct {
 	grant      client.Grant // of the first login
 	session    atomic.Uint64
 	stores     *stores
+	standby    standbyChecks
 
 	// The other agents of its group, and the group's topics: group.go.
 	group  *agentgroup.Group
@@ -261,6 +262,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 		a.run(life, "end the access of table roles", roles.run)
 	}
 	a.run(life, "test idle buckets", a.checkIdleBuckets)
+	a.run(life, "test the standby's buckets", a.checkStandby)
 	a.serveClients(life)
 	a.run(life, "redirect clients", a.redirectClients)
 	return nil

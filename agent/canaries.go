@@ -64,11 +64,15 @@ func (a *Agent) writeCanary(ctx context.Context, share client.Share) error {
 	if store.settings.kmsKey != share.KMSKey {
 		return errors.New("the share's key has just changed")
 	}
+	return putCanary(ctx, store, a.stores.Cluster, share)
+}
+
+func putCanary(ctx context.Context, store objstore.Putter, cluster string, share client.Share) error {
 	body := [][]byte{[]byte("isthmus canary of share " + share.Name + "\n")}
-	if err = store.PutNew(ctx, canary.WorkerKey(a.stores.Cluster, share.Name, share.KMSKey), body, objstore.Sum(body)); errors.Is(err, objstore.ErrExists) {
-		return nil
+	if err := store.PutNew(ctx, canary.WorkerKey(cluster, share.Name, share.KMSKey), body, objstore.Sum(body)); !errors.Is(err, objstore.ErrExists) {
+		return err
 	}
-	return err
+	return nil
 }
 
 // surelyUses reports whether the agent uses a share in one of its roles. Otherwise the group's grants there may be for its other roles.

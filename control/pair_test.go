@@ -18,10 +18,12 @@ const (
 )
 
 // newPairBed returns a cluster whose shares are all in firstBucket, and that has no pair yet.
-func newPairBed(t *testing.T) *erasingBed {
+func newPairBed(t *testing.T) *erasingBed { return newPairBedIn(t, firstBucket) }
+
+func newPairBedIn(t *testing.T, bucket string) *erasingBed {
 	b := newErasingBed(t)
 	for _, share := range []string{"default", "acme", "more"} {
-		b.MoveShare(share, firstBucket)
+		b.MoveShare(share, bucket)
 	}
 	return b
 }
@@ -168,8 +170,8 @@ func TestTheAccessFileMayNameEitherBucket(t *testing.T) {
 }
 
 func TestAnErasureIsDoneOnlyWhenTheStandbyHasDeletedToo(t *testing.T) {
-	b := newPairBed(t)
-	b.ok(pairing(bucketAt(secondBucket, "")))
+	b := newPairBedIn(t, "mem://eu") // at S3, sweeps stay due until a worker has claimed the share
+	b.ok(pairing(bucketAt("mem://us", "")))
 	n := b.erase(15)
 	for b.erasures.erasure(n).GetEnded() == 0 && b.now < 1e8 {
 		b.run(time.Minute)
@@ -182,13 +184,13 @@ func TestAnErasureIsDoneOnlyWhenTheStandbyHasDeletedToo(t *testing.T) {
 	progress(b.Pair().GetSince(), ended-1)
 	progress(b.Pair().GetSince()-1, ended) // of an earlier pair
 	b.is(n, "running, orders cleared 1")
-	b.equal(b.receipt(n).GetCopies()[0].GetWaitsFor(), "isthmus standby run to delete the old objects in s3://us/p")
+	b.equal(b.receipt(n).GetCopies()[0].GetWaitsFor(), "isthmus standby run to delete the old objects in mem://us")
 	b.equal(len(b.Receipts(access.Rights{Admin: true}, ended+erasureStep+1).Overdue()), 1)
 	progress(b.Pair().GetSince(), ended)
 	b.is(n, "done, orders deleted 1")
 
 	b.ok(&controlpb.PairCommand{Change: &controlpb.PairCommand_Remove{Remove: true}})
-	b.equal(strings.Contains(fmt.Sprint(b.receipt(n).GetBeyond()), "a removed standby has left in s3://us/p"), true)
+	b.equal(strings.Contains(fmt.Sprint(b.receipt(n).GetBeyond()), "a removed standby has left in mem://us"), true)
 }
 
 func TestOnlyWhoHasTakenSomethingAwayWaits(t *testing.T) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -8,6 +9,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
@@ -156,11 +159,15 @@ func (s *service) checkAccessFile(file *controlpb.AccessFile) error {
 		trial.Apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: name, Bucket: bucket}}}})
 		return true
 	}
-	addShare(topic.DefaultShare, s.config.BucketURL)
+	addShare(topic.DefaultShare, cmp.Or(s.defaultBucket(), s.config.BucketURL))
 	open := true
+	file = proto.CloneOf(file) // the trial has no pair
 	s.node.Peek(func(st *control.State) {
 		st.EachShare(addShare)
 		open = st.Open()
+		for i, sh := range file.GetShares() {
+			file.Shares[i] = st.InActiveBucket(sh)
+		}
 	})
 	if !open { // the file needs no operator of its own
 		admin := &controlpb.Binding{Name: "operator-of-the-trial", Admin: true, Match: &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://trial/operator"}}

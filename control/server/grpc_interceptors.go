@@ -23,6 +23,7 @@ func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServer
 	if who, unknown := s.callerOf(ctx); unknown == nil { // otherwise the call refuses its caller, or needs none
 		ctx, err = fair.With(ctx, queueOf(who)), cmp.Or(s.countCall(who), checkSize(who, method, request))
 		s.relays.note(ctx, who.Group)
+		s.tellOfPair(ctx, who)
 	}
 	if err = cmp.Or(err, s.checkServed(info.FullMethod)); err == nil {
 		answer, err = s.executeOnce(ctx, func(ctx context.Context) (any, error) {

@@ -27,6 +27,9 @@ type agentReport struct {
 	held         []*controlpb.HeldProducer
 	certificates []expiry.Certificate
 	quotas       []string // that make its clients wait
+
+	triedStandby  bool // it has tried the second buckets of its shares
+	standbyFaults []*controlpb.ShareFault
 }
 
 func newLeases(length time.Duration) *leases {
@@ -63,7 +66,7 @@ func (l *leases) drop(session uint64) {
 func (l *leases) report(session uint64, r agentReport) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, lives := l.until[session]; lives && len(r.faults)+len(r.held)+len(r.certificates)+len(r.quotas) > 0 {
+	if _, lives := l.until[session]; lives && (r.triedStandby || len(r.faults)+len(r.held)+len(r.certificates)+len(r.quotas) > 0) {
 		l.reports[session] = r
 	} else {
 		delete(l.reports, session)

@@ -45,8 +45,9 @@ func (s *service) updateContact() *term {
 	if leading != nil || s.node.Following() {
 		c.last = time.Now()
 	}
+	waits := s.config.Raft.JournalSync || s.paired.Load()
 	alive := quorum.Informed(time.Since(c.last))
-	if s.config.Raft.JournalSync { // after an election, followers can apply entries that the journal lacks
+	if waits { // after an election, followers can apply entries that the journal lacks
 		alive = leading != nil && leading.ctx.Err() == nil
 	}
 	alive = alive && s.stopping.Err() == nil
@@ -56,7 +57,7 @@ func (s *service) updateContact() *term {
 	}
 	if alive && c.current == nil {
 		parent := s.stopping
-		if s.config.Raft.JournalSync { // a leader that hands over during a stall applies such entries at once, so the next tick is too late
+		if waits { // a leader that hands over during a stall applies such entries at once, so the next tick is too late
 			parent = leading.ctx
 		}
 		c.current = &term{}

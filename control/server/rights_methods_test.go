@@ -109,9 +109,11 @@ func decisions(w *partners) map[string]decision {
 		"Searches/FindTime":   {"own", &controlpb.FindTimeRequest{TopicId: paid[:]}},
 		"Searches/SearchPart": {"own", &controlpb.SearchPartRequest{TopicId: paid[:]}},
 
-		"Erasures/ListErasures": {may: everybody},
-		"Status/ConfirmStop":    {"member", &controlpb.ConfirmStopRequest{Group: "lab"}},
-		"Erasures/StartErasure": {"own", &controlpb.StartErasureRequest{Topics: []*controlpb.ErasedTopic{{TopicId: paid[:]}}}},
+		"Standby/ChangePair":      {},
+		"Standby/StandbyPosition": {may: everybody},
+		"Erasures/ListErasures":   {may: everybody},
+		"Status/ConfirmStop":      {"member", &controlpb.ConfirmStopRequest{Group: "lab"}},
+		"Erasures/StartErasure":   {"own", &controlpb.StartErasureRequest{Topics: []*controlpb.ErasedTopic{{TopicId: paid[:]}}}},
 
 		"Traffic/Flows": {may: everybody}, "Traffic/History": {may: everybody}, "Traffic/Readers": {may: everybody},
 

@@ -31,6 +31,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/finding"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
+	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -114,6 +115,8 @@ type service struct {
 	certificates       *expiry.Watch
 	certificateReports certificateReports
 
+	paired atomic.Bool // the state had a pair after the last command
+
 	takesSecrets atomic.Bool // see checkSecret
 
 	tableRoles  tableRoleChecks
@@ -157,6 +160,7 @@ type term struct {
 
 	archive       *archive.Archive
 	auditSearches *fair.Gate
+	standby       standbyWatch
 	backlogs      atomic.Pointer[[]finding.Finding] // see noteBacklogs
 }
 
@@ -183,6 +187,7 @@ func (s *service) applied(st *control.State, r control.Result) {
 		s.countPlaced(st, r)
 	}
 	s.hub.PublishLater(r.Events)
+	s.paired.Store(st.Pair() != nil)
 	if now := st.AccessVersion(); now != s.accessVersion {
 		s.accessVersion = now
 		s.accessChanges.notify()
@@ -219,6 +224,7 @@ func (s *service) lead(ctx context.Context) {
 	s.compactions = control.NewCompactions(s.config.Compaction)
 	s.compacting.Unlock()
 	t := &term{ctx: ctx, nonces: nonces, calls: newCalls(uptime), archive: archive.New(s.store, s.node.Identity().Cluster), auditSearches: fair.NewGate(1)}
+	t.standby.reading = semaphore.NewWeighted(1)
 	t.outdated.Store(s.hasOldProcesses())
 	s.term.Store(t)
 	var background sync.WaitGroup
@@ -229,6 +235,7 @@ func (s *service) lead(ctx context.Context) {
 		background.Go(func() { s.runBacklogs(t) })
 		background.Go(func() { s.runComparisons(ctx) })
 		background.Go(func() { s.runBucketChecks(ctx) })
+		background.Go(func() { s.watchStandby(t) })
 		s.warnIfOpen()
 		s.runTicks(ctx)
 	}
@@ -276,10 +283,12 @@ func (s *service) defaultBucket() (found string) {
 // ensureShare creates the default share. The bucket of a share cannot change, because its objects are there.
 func (s *service) ensureShare(ctx context.Context) error {
 	found := s.defaultBucket()
-	switch found {
-	case s.config.BucketURL:
+	switch {
+	case found == s.config.BucketURL:
 		return nil
-	case "":
+	case s.paired.Load() && place.Of(found) == place.Of(s.config.BucketURL): // another spelling must not first show during a failover
+		return nil
+	case found == "":
 	default:
 		return fmt.Errorf("share %q is in bucket %s, not in %s: start with --bucket %s, or use another data directory and bucket prefix for another cluster; to move to a copy of the bucket, run isthmus control restore", topic.DefaultShare, found, s.config.BucketURL, shell.Quote(found))
 	}

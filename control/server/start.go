@@ -315,6 +315,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	controlpb.RegisterDeletedTopicsServiceServer(g, s)
 	controlpb.RegisterNodesServiceServer(g, s)
 	controlpb.RegisterTablesServiceServer(g, &tablesService{service: s})
+	controlpb.RegisterStandbyServiceServer(g, &standbyService{service: s})
 	controlpb.RegisterErasuresServiceServer(g, &erasuresService{service: s})
 	controlpb.RegisterTableCatalogServiceServer(g, &tableCatalogService{service: s, catalogs: map[string]time.Time{}})
 	controlpb.RegisterTableRolesServiceServer(g, &tableRolesService{service: s})

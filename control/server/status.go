@@ -46,6 +46,9 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		rates, _, _ = s.rates.Now(s.now())
 		reports = s.leases.reported()
 	}
+	if who.Group == "" {
+		s.refreshStandby(ctx)
+	}
 	table := s.node.LogTable()
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		answer.ClockFrozen = st.Frozen()
@@ -55,6 +58,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 			answer.Topics, answer.Partitions, answer.IndexEntries = int64(n.Topics), int64(n.Partitions), n.IndexEntries
 			answer.Segments, answer.Producers, answer.LiveBytes = int64(n.Segments), int64(n.Producers), n.LiveBytes
 			answer.EmptyGroups, answer.LogEnd = st.EmptyGroups(), s.logEnd(table)
+			answer.Standby, _ = s.judgeStandby(st, visited)
 		} else if rights.Any() {
 			describeFor(st, rights, answer, visited)
 		}

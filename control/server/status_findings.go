@@ -70,6 +70,7 @@ func (s *service) clusterFindings(st *control.State, visited func(int)) []findin
 		slices.Concat(st.EncryptionWarnings(visited)),
 		st.PlainWarnings(visited),
 		rulesFindings(st),
+		s.pairFindings(st, visited),
 		slices.Concat(st.GarbageWarnings(s.node.Now())),
 	)
 }

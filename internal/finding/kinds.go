@@ -256,6 +256,18 @@ var (
 		Name: "standby", Title: "a failover from %s would lose too much",
 		Page: runbook + "isthmusstandbybehind", Alert: "IsthmusStandbyBehind",
 	})
+	StandbyCopy = define(Kind{
+		Name: "standby_copy", Title: "the standby's copy is not up to date",
+		Page: runbook + "isthmusstandbynotready", Alert: "IsthmusStandbyNotReady", Label: "pair",
+	})
+	StandbyReach = define(Kind{
+		Name: "standby_reach", Title: "group %s may not follow a failover",
+		Page: runbook + "isthmusstandbynotready", Alert: "IsthmusStandbyNotReady", Label: "pair",
+	})
+	StandbyLate = define(Kind{
+		Name: "standby_late", Title: "the old bucket has what the failover lost",
+		Page: runbook + "isthmusstandbynotready", Alert: "IsthmusStandbyNotReady", Label: "pair",
+	})
 	FollowedSource = define(Kind{
 		Name: "followed_sources", Title: "source %s isn't followed completely",
 		Page: runbook + "isthmussourcenotfollowed", Alert: "IsthmusSourceNotFollowed",

@@ -249,6 +249,10 @@ func Alerts() []Alert {
 			"A failover to cluster {{isthmus_cluster}} would lose more than its limit allows.",
 		},
 		{
+			"IsthmusStandbyNotReady", warning, "5m", reported("pair"),
+			"A failover of cluster {{isthmus_cluster}} would fail, lose too much or leave a group behind, or the last one has left late records.",
+		},
+		{
 			"IsthmusErasureOverdue", warning, "5m", reported("erasure"),
 			"An erasure in cluster {{isthmus_cluster}} is overdue, so the bucket may still have a person's records.",
 		},

@@ -178,6 +178,7 @@ func faults() []fault {
 		{"IsthmusMirrorBehind", ofCluster + ` topic="copy"`, set(leader, `isthmus_control_mirror_lag_seconds{share="acme", topic="copy"}`, 900)},
 		found("IsthmusMirrorMayLackRecords", "mirror_records"),
 		found("IsthmusStandbyBehind", "standby"),
+		found("IsthmusStandbyNotReady", "pair"),
 		found("IsthmusErasureOverdue", "erasure"),
 		found("IsthmusSourceNotFollowed", "followed_sources"),
 		{"IsthmusForeignObject", ofAgent, set(producer, "isthmus_produce_alarms_total", 1)},

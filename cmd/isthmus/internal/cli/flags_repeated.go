@@ -18,7 +18,7 @@ type Alias interface {
 }
 
 // keyedFlags are the lists of KEY=VALUE in which a key has one value.
-var keyedFlags = []string{"column", "config", "role", "share-bucket"}
+var keyedFlags = []string{"column", "config", "role", "share-bucket", "share-kms-key"}
 
 // WarnOfRepeats prints a warning for each flag of which a command line drops a value. That is no error, because scripts and service units
 // repeat a flag to override it. The warning names no value, since one may be a secret.

@@ -57,11 +57,13 @@ type Watcher interface {
 var NewWatcher func(*Operator) Watcher
 
 func (o *Operator) watching(ctx context.Context, args []string, work func(context.Context, *Operator, []string) error) error {
-	if NewWatcher == nil { // only in the tests of commands that change no access
-		return printable.Error(work(ctx, o, args))
-	}
-	o.Watcher = NewWatcher(o)
-	return printable.Error(o.Watcher.Watch(ctx, func(ctx context.Context) error { return work(ctx, o, args) }))
+	return printable.Error(o.awaitingStandby(ctx, func(ctx context.Context) error {
+		if NewWatcher == nil { // only in the tests of commands that change no access
+			return work(ctx, o, args)
+		}
+		o.Watcher = NewWatcher(o)
+		return o.Watcher.Watch(ctx, func(ctx context.Context) error { return work(ctx, o, args) })
+	}))
 }
 
 // OperatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so

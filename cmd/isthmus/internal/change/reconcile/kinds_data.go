@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -25,7 +26,9 @@ func (x *share) id() id          { return id{shareKind, x.Name} }
 func (x *share) ties(world) ties { return ties{} }
 
 func (x *share) complete(p *Plan, old object) error {
-	switch was, exists := old.(*share); {
+	_, exists := old.(*share)
+	x.leaveOutStandby(p, exists)
+	switch was, _ := old.(*share); {
 	case x.Bucket != "":
 		if note := shares.MissingKey(x.Share.Share(), p.cluster.Shares); note != "" && !exists && x.Omits("kms_key") {
 			p.warn(x.Faultf("", "%s. Write the key as kms_key too, or the next apply removes it", note))
@@ -40,6 +43,21 @@ func (x *share) complete(p *Plan, old object) error {
 		x.Bucket, x.Region, x.KMSKey, x.Account = s.Bucket, s.Region, s.KMSKey, s.Account
 	}
 	return nil
+}
+
+// leaveOutStandby treats an entry that names a share's second place as one that names none. Files do so after a switch, and must still
+// apply, because they may take access away.
+func (x *share) leaveOutStandby(p *Plan, exists bool) {
+	for _, s := range p.cluster.Shares {
+		like := s.Name == x.Name || (!exists && s.Name == topic.DefaultShare && x.KMSKey == s.Standby.KMSKey)
+		if !like || s.Standby.Bucket == "" || place.Of(x.Bucket) != place.Of(s.Standby.Bucket) {
+			continue
+		}
+		if x.KMSKey != s.Standby.KMSKey {
+			p.warn(x.Faultf("kms_key", "the bucket is the standby now, so its key stays: change it with isthmus standby create"))
+		}
+		x.Bucket, x.Region, x.KMSKey, x.Account = "", "", "", ""
+	}
 }
 
 func (x *share) check(_ *Plan, c *Change) error {

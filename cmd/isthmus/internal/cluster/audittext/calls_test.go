@@ -26,6 +26,7 @@ var recorded = map[string][]string{
 	"Status/ConfirmStop":            {"confirm that group"},
 	"DeletedTopics/Restore":         {"restore topic"},
 	"DeletedTopics/Purge":           {"purge deleted topic"},
+	"Standby/ChangePair":            {"put the standby", "remove the standby"},
 	"Erasures/StartErasure":         {"erase records"},
 	"Tables/ChangeTable":            {"{verb} table {name}", "delete table"},
 	"TableCatalog/ChangeTableLogin": {"{verb} table login"},
@@ -70,7 +71,7 @@ var unrecorded = map[string]string{
 		Mirrors/ListMirrors Mirrors/AskSource Rights/Rights Schemas/FindSchema Schemas/ListSubjects Schemas/ListTopicSchemas
 		Searches/FindTime Searches/PlanSearch Searches/SearchPart Sharing/Find Sharing/ListRequests Sharing/Reminders Sharing/Reviews
 		TableCatalog/ListTableLogins TableCatalog/GrantedTables TableRoles/TableRoles Tables/ListTables Traffic/Flows Traffic/History Traffic/Readers
-		Users/Users Acls/ListClientRules Acls/CheckClient Acls/TopicUsers`,
+		Users/Users Acls/ListClientRules Acls/CheckClient Acls/TopicUsers Standby/StandbyPosition`,
 	"they carry the Kafka requests of this list, or create a topic on first use with its event": `Tunnel/Call Tunnel/CallAll Index/Topics`,
 	"the audit has their sums": `Sequencer/Commit Membership/BucketToken Users/CheckLogins TableCatalog/IssueTableToken`,
 	"they are the work of producers and consumers": `Sequencer/Transactions InitProducerID AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit

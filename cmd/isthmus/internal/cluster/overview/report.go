@@ -58,6 +58,8 @@ type Report struct {
 	Mirrors   []mirrortext.Mirror  `json:"mirrors,omitempty"`
 	Standbys  []mirrortext.Standby `json:"followed_sources,omitempty"`
 
+	Pair *client.StandbyStatus `json:"standby,omitempty"`
+
 	Reminders   client.Reminders    `json:"reminders"`
 	Invitations []client.Invitation `json:"invitations"` // those that are new, or lack something
 
@@ -273,7 +275,7 @@ func newReport(s *client.Status, a *client.Activity) *Report {
 		Cluster: s.Cluster, ClusterID: s.ClusterID, Incarnation: s.Incarnation, Version: s.Version, Leader: s.Leader, ClockFrozen: s.ClockFrozen,
 		Topics: s.Topics, Partitions: s.Partitions, StoredBytes: s.LiveBytes, StoredObjects: s.Segments, ConsumerTotal: a.ConsumerGroupsTotal,
 		State: OK, Findings: []Finding{}, Nodes: []ControlNode{}, Groups: []Group{}, Agents: []Agent{}, Shares: []Share{}, TopicList: []Topic{}, ConsumerGroups: []ConsumerGroup{},
-		Stopped: s.StoppedGroups, reported: s.Findings, empty: s.EmptyGroups, unstarted: s.UnstartedGroups, partial: s.Partial,
+		Stopped: s.StoppedGroups, Pair: s.Standby, reported: s.Findings, empty: s.EmptyGroups, unstarted: s.UnstartedGroups, partial: s.Partial,
 	}
 	if s.Throughput != nil {
 		r.Throughput = &Throughput{}

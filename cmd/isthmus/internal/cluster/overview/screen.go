@@ -109,6 +109,9 @@ func (r *Report) summary() []string {
 	for _, l := range labelled {
 		lines = append(lines, fmt.Sprintf("%-9s", l[0])+cut(printable.Line(l[1]), ScreenWidth-9))
 	}
+	for _, x := range r.PairRemarks() {
+		lines = append(lines, fill("standby  ", "         ", printable.Line(x.Text), ScreenWidth)...)
+	}
 	for _, s := range r.Standbys {
 		lines = append(lines, fill("standby  ", "         ", printable.Line(s.String()), ScreenWidth)...)
 	}

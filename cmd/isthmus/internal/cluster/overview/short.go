@@ -31,7 +31,7 @@ func (r *Report) Short() string {
 	if len(found) > 0 {
 		health = Remark{Mark: found[0].Mark, Text: fmt.Sprintf("%s has %s: %s", r.Cluster, sum(counts[MarkNo], counts[MarkCaution]), facts)}
 	}
-	parts := []string{Join(found) + Join(delays), health.String() + Join(r.StandbyRemarks()), r.shortPartnerTable()}
+	parts := []string{Join(found) + Join(delays), health.String() + Join(r.PairRemarks()) + Join(r.StandbyRemarks()), r.shortPartnerTable()}
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n")
 }
 

@@ -26,6 +26,9 @@ var shareObject = object[client.Share]{
 
 	lines: func(s client.Share) [][]any {
 		rows := [][]any{{"share", s.Name}, {"bucket", s.Bucket}, {"region", words.OrDash(s.Region)}, {"kms key", words.OrDash(s.KMSKey)}, {"account", words.OrDash(s.Account)}}
+		if s.Standby.Bucket != "" {
+			rows = append(rows, []any{"standby", s.Standby.Bucket, words.OrDash(s.Standby.KMSKey)})
+		}
 		for _, r := range s.Roles {
 			rows = append(rows, []any{"role of " + r.Group + "/" + r.Role, words.OrDash(r.ARN), words.OrDash(r.ExternalID)})
 		}

@@ -55,7 +55,7 @@ var purposes = []struct {
 	{"Try isthmus:", []string{"demo", "playground"}},
 	{"Use a cluster:", []string{"produce", "consume", "topic", "erase", "schema", "table", "consumer-group", "transaction", "context"}},
 	{"Watch a cluster:", []string{"console", "status", "health", "top", "audit", "cost"}},
-	{"Run a cluster:", []string{"control", "agent", "catalog", "session", "doctor", "segment", "bench"}},
+	{"Run a cluster:", []string{"control", "agent", "catalog", "standby", "session", "doctor", "segment", "bench"}},
 	{"Share between accounts:", []string{"invite", "join", "find", "request", "mirror"}},
 	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "why", "revoke", "iam"}},
 	{"Keep a cluster in files:", []string{"export", "diff", "apply"}},

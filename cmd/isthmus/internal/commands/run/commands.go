@@ -1,4 +1,4 @@
-// Package run has the commands that run and repair a cluster: control, agent, catalog, session and segment.
+// Package run has the commands that run and repair a cluster: control, agent, catalog, standby, session and segment.
 package run
 
 import (
@@ -9,5 +9,5 @@ import (
 
 // Commands returns the commands of this family. forms runs the commands behind the console's forms.
 func Commands(forms console.Runner) []*cobra.Command {
-	return []*cobra.Command{newControl(forms), newAgent(), newCatalog(), newSession(), newSegment()}
+	return []*cobra.Command{newControl(forms), newAgent(), newCatalog(), newStandby(), newSession(), newSegment()}
 }

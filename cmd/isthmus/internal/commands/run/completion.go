@@ -48,7 +48,7 @@ var Completions = cli.Completions{
 	Free: []string{
 		"access", "address", "advertise-address", "client-ca", "console", "console-client-id", "console-issuer", "console-url", "gossip", "health",
 		"id", "join", "log-table", "meta-external-id", "meta-role-arn", "metrics", "oidc-audience", "oidc-issuer", "oidc-jwks", "peer",
-		"peers", "save-as", "share-bucket", "status-log", "sts-audience", "sts-regions", "zone",
+		"peers", "save-as", "share-bucket", "share-kms-key", "status-log", "sts-audience", "sts-regions", "zone",
 	},
 }
 

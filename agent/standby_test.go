@@ -1,0 +1,69 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
+)
+
+func TestSecondBucketsAreTriedWhenNewAndHourly(t *testing.T) {
+	var c standbyChecks
+	var fault error
+	key, start := shareRole{"orders", "fetch"}, time.Unix(1e9, 0)
+	step := func(after time.Duration, bucket, want string) {
+		t.Helper()
+		got := "skipped"
+		c.tryDue(map[shareRole]standbyUse{key: {share: client.Share{Bucket: bucket}}}, start.Add(after), func(standbyUse) error {
+			_, known := c.report()
+			got = fmt.Sprint("tried while known is ", known)
+			return fault
+		})
+		if faults, tried := c.report(); fmt.Sprint(got, ", ", len(faults)) != want || !tried {
+			t.Errorf("after %v: %s, with %v, want %s", after, got, faults, want)
+		}
+	}
+	step(0, "a", "tried while known is false, 0")
+	step(59*time.Minute, "a", "skipped, 0")
+	fault = errors.New("denied")
+	step(time.Hour, "a", "tried while known is true, 1")
+	step(time.Hour+time.Second, "a", "skipped, 1")
+	fault = nil
+	step(time.Hour+standbyRetry, "a", "tried while known is true, 0")
+	step(time.Hour+standbyRetry, "b", "tried while known is false, 0")
+}
+
+func TestAnAgentTriesTheSecondBucketInEachRole(t *testing.T) {
+	dir := t.TempDir()
+	share := client.Share{Name: "orders", Bucket: "file://" + t.TempDir()}
+	a := agentWith(t, share)
+	if _, paired := a.standbyUses(); paired {
+		t.Fatal("a cluster without a standby has one")
+	}
+	try := func(role string, second client.BucketPlace) error {
+		share.Standby, a.config.Roles = second, []string{role}
+		a.stores.setShares([]client.Share{share})
+		uses, _ := a.standbyUses()
+		u := uses[shareRole{"orders", role}]
+		return a.stores.probe(t.Context(), u.share, u.role)
+	}
+	keyed := client.BucketPlace{Bucket: "file://" + dir, KMSKey: "second"}
+	if err := errors.Join(try("jobs", keyed), try("fetch", keyed), try("produce", keyed)); err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{canary.WorkerKey("isthmus", "orders", "second"), canary.ProducerKey("isthmus", "orders", a.stores.Group)} {
+		if _, err := os.Stat(filepath.Join(dir, key)); err != nil {
+			t.Error(err)
+		}
+	}
+	for _, role := range []string{"jobs", "fetch", "produce"} {
+		if try(role, client.BucketPlace{Bucket: keyed.Bucket + "?faults=error:1"}) == nil {
+			t.Errorf("%s works at a bucket that fails", role)
+		}
+	}
+}
