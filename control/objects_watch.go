@@ -31,3 +31,9 @@ func (s *State) TablesWithFiles() (all []*controlpb.Table) {
 	})
 	return all
 }
+
+// PlaceOf returns the active bucket of a share that exists.
+func (s *State) PlaceOf(share string) *controlpb.BucketPlace {
+	sh, _ := s.access.Share(share)
+	return &controlpb.BucketPlace{Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount()}
+}

@@ -83,7 +83,9 @@ func (c *Checker) readNew(ctx context.Context, firsts []uint64) error {
 	}
 	c.lasts = lasts
 	return c.Place.EachPart(ctx, unread, func(p *Part) error {
-		lasts[p.First] = p.Last
+		if lasts[p.First] = p.Last; p.isBridge() {
+			lasts[p.First] = 0 // only its snapshot gets a restore past it
+		}
 		return nil
 	})
 }

@@ -13,6 +13,7 @@ import (
 // scheduled are folders whose code begins goroutines, waits and tells the time by internal/sched alone, so that the
 // simulation can run it; and in each the files that do not, with the reason.
 var scheduled = map[string]map[string]string{
+	"control/standby": {},
 	"fetch": {
 		"refuse.go": "answers where the role is not",
 	},

@@ -14,9 +14,11 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/server"
+	"github.com/isthmusdata/isthmus/control/standby"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -103,27 +105,29 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"all patterns of a subscription to client metrics, counted in the same way":                                                      {c("internal/kafka/pattern", "MaxSize")},
 		"groups and subscriptions in a DescribeConfigs that don't exist":                                                                 {c(tunnels, "maxUnconfigured")},
 		"topics that a CreateTopics only validates":                                                                                      {c(tunnels, "maxValidated")},
-		"a request other than Produce":                                      {int64(conns.MaxOtherFrame)},
-		"partitions of one Fetch":                                           {int64(fetching.MaxRequestPartitions)},
-		"partitions that an agent follows at once":                          {int64(fetching.MaxPartitions)},
-		"requests of a connection that aren't answered yet":                 {int64(conns.MaxInFlight), c("produce", "MaxInFlight")},
-		"broker ids for a client with connections=N":                        {c("internal/kafka/alias", "MaxOfAgent"), c("internal/kafka/alias", "MaxOfGroup")},
-		"certificates that are due":                                         {c("internal/certs/expiry", "MaxReported"), c("internal/finding", "Most"), c("internal/certs/expiry", "MaxText")},
-		"held-back producers that are named":                                {c("internal/kafka/slowproducer", "MaxOfAgent"), c("internal/kafka/slowproducer", "MaxOfGroup"), c("internal/kafka/slowproducer", "MaxText")},
-		"partitions of a connection whose last idempotent batch has failed": {c("internal/pipeline", "MaxFailed")},
-		"connections to a control node":                                     {int64(server.Default().Connections)},
+		"a request other than Produce":                                                                   {int64(conns.MaxOtherFrame)},
+		"partitions of one Fetch":                                                                        {int64(fetching.MaxRequestPartitions)},
+		"partitions that an agent follows at once":                                                       {int64(fetching.MaxPartitions)},
+		"requests of a connection that aren't answered yet":                                              {int64(conns.MaxInFlight), c("produce", "MaxInFlight")},
+		"broker ids for a client with connections=N":                                                     {c("internal/kafka/alias", "MaxOfAgent"), c("internal/kafka/alias", "MaxOfGroup")},
+		"certificates that are due":                                                                      {c("internal/certs/expiry", "MaxReported"), c("internal/finding", "Most"), c("internal/certs/expiry", "MaxText")},
+		"held-back producers that are named":                                                             {c("internal/kafka/slowproducer", "MaxOfAgent"), c("internal/kafka/slowproducer", "MaxOfGroup"), c("internal/kafka/slowproducer", "MaxText")},
+		"partitions of a connection whose last idempotent batch has failed":                              {c("internal/pipeline", "MaxFailed")},
+		"log entries that wait for their objects at a [standby](../architecture/standby.md#copying)":     {units.Bytes(standby.DefaultLimits().Entries)},
+		"deletions that wait at a standby":                                                               {int64(standby.DefaultLimits().Deletions)},
+		"connections to a control node":                                                                  {int64(server.Default().Connections)},
 		"requests of one agent that a control node works on, members that wait for their group included": {int64(server.Default().Streams)},
-		"name of a consumer group":                  {int64(coordinator.MaxGroupName)},
-		"session timeout of a member":               {coordinator.Default().MinSessionTimeout, coordinator.Default().MaxSessionTimeout},
-		"a configuration, a price list or a policy": {userfile.Config},
-		"a file of bindings":                        {userfile.AccessConfig},
-		"a certificate, a key or a token":           {userfile.Keys},
-		"consumer groups and share groups with configs, for each group of agents":     {c("control", "maxConfiguredGroups")},
-		"subscriptions to client metrics, for each group of agents":                   {c("control", "maxSubscriptions")},
-		"name and configs of one consumer group, share group, subscription or broker": {c("control", "maxResourceBytes")},
-		"changes of such configs, for each group of agents":                           {c(tunnels, "rulesAtOnce"), c(tunnels, "rulesASecond")},
-		"partitions in an answer to DescribeTopicPartitions":                          {c("internal/kafka/broker", "maxPagePartitions")},
-		"a push of client metrics, also after decompression":                          {c(pushed, "MaxBytes")},
+		"name of a consumer group":                                                                       {int64(coordinator.MaxGroupName)},
+		"session timeout of a member":                                                                    {coordinator.Default().MinSessionTimeout, coordinator.Default().MaxSessionTimeout},
+		"a configuration, a price list or a policy":                                                      {userfile.Config},
+		"a file of bindings":                                                                             {userfile.AccessConfig},
+		"a certificate, a key or a token":                                                                {userfile.Keys},
+		"consumer groups and share groups with configs, for each group of agents":                        {c("control", "maxConfiguredGroups")},
+		"subscriptions to client metrics, for each group of agents":                                      {c("control", "maxSubscriptions")},
+		"name and configs of one consumer group, share group, subscription or broker":                    {c("control", "maxResourceBytes")},
+		"changes of such configs, for each group of agents":                                              {c(tunnels, "rulesAtOnce"), c(tunnels, "rulesASecond")},
+		"partitions in an answer to DescribeTopicPartitions":                                             {c("internal/kafka/broker", "maxPagePartitions")},
+		"a push of client metrics, also after decompression":                                             {c(pushed, "MaxBytes")},
 		"pushed metrics":                                                     {c(pushed, "maxClientSeries"), c(pushed, "maxSeries")},
 		"latest values of gauges at an agent":                                {c(pushed, "maxGauges")},
 		"time to log in":                                                     {conns.LoginTimeout},

@@ -11,6 +11,7 @@ func newStandby() *cobra.Command {
 		`  isthmus standby create 's3://acme-us?region=us-east-1'
   isthmus status`,
 		newStandbyCreate(),
+		newStandbyRun(),
 		newStandbyDelete(),
 	)
 }

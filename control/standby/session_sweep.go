@@ -1,0 +1,161 @@
+package standby
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/table"
+)
+
+// A sweep lists the second bucket first, and then takes a state that is newer than the list. Processes copy only what a state has named,
+// so a listed object that this state doesn't name is never named again. That holds however far ahead another process is.
+
+// sweeper returns a function that sweeps when that is due, and looks after what earlier incarnations have left.
+func (s *session) sweeper() func(context.Context) error {
+	due, pause := s.Sched.Now(), step
+	return func(ctx context.Context) error {
+		if err := s.settle(ctx); err != nil {
+			return err
+		}
+		var number uint64
+		var needed, may bool
+		s.locked(func() {
+			number, needed, may = s.sweeps, s.swept == unswept, s.late.known && s.copied.index >= max(s.sweepAfter, 1)
+		})
+		if !may || (!needed && s.Sched.Now() < due) {
+			return nil
+		}
+		var failed error
+		for _, r := range s.allRoutes() {
+			if err := s.sweep(ctx, r); err != nil && !r.removed.Load() {
+				failed = fmt.Errorf("sweep the copy of share %s: %w", r.share, err)
+			}
+		}
+		if failed != nil {
+			s.noteFault("sweeps", failed)
+			pause = min(2*pause, s.Limits.Check) // lists cost money
+			sched.Sleep(ctx, s.Sched, pause)
+			return failed
+		}
+		s.locked(func() {
+			if s.sweeps == number {
+				s.swept = s.read.index
+				if n := len(s.deletions); n > 0 {
+					s.swept = max(s.swept, s.deletions[n-1].index)
+				}
+			}
+		})
+		due, pause = s.Sched.Now()+s.Limits.Sweep, step
+		return nil
+	}
+}
+
+// sweep queues the deletion of a share's unknown objects in the second bucket, and copies those that it lacks.
+func (s *session) sweep(ctx context.Context, r *route) error {
+	err := s.prepare(ctx, r)
+	if err == nil {
+		err = s.copyMarker(ctx, r)
+	}
+	if err != nil {
+		return err
+	}
+	keys, err := listKeys(ctx, r.to, segment.SharePrefix(s.Cluster, r.share), "")
+	if err != nil {
+		return err
+	}
+	files, err := listKeys(ctx, r.to, table.SharePrefix(s.Cluster, r.share), "")
+	if err != nil {
+		return err
+	}
+	listed := make(map[segment.Object]bool, len(keys))
+	for _, key := range keys {
+		if o, err := segment.ParseKey(s.Cluster, key); err == nil && o.ID.Incarnation <= s.meta.Incarnation {
+			listed[o] = true
+		}
+	}
+	var tables []*controlpb.Table
+	err = s.ask(ctx, func(st *control.State) {
+		s.repairSegments(st, r, listed)
+		tables = slices.DeleteFunc(st.TablesWithFiles(), func(t *controlpb.Table) bool { return t.GetShare() != r.share })
+	})
+	if err != nil {
+		return err
+	}
+	unknown, err := s.sweepTables(ctx, r, tables, files)
+	if err != nil {
+		return err
+	}
+	for o := range listed {
+		unknown = append(unknown, segment.Key(s.Cluster, o))
+	}
+	if slices.Sort(unknown); len(unknown) > 0 && !r.marked.Load() {
+		return fmt.Errorf("it has %d unknown objects, and no owner marker yet: start an agent with the role jobs", len(unknown))
+	}
+	s.locked(func() {
+		index := s.read.index
+		if n := len(s.deletions); n > 0 { // the queue is sorted
+			index = max(index, s.deletions[n-1].index)
+		}
+		for _, key := range unknown {
+			s.deletions = append(s.deletions, deletion{route: r, index: index, key: key})
+		}
+	})
+	return nil
+}
+
+// repairSegments removes the segments that a state names from those that were listed, and adds jobs for those that weren't. Most of these
+// were copied after the list. The caller holds mu.
+func (s *session) repairSegments(st *control.State, r *route, listed map[segment.Object]bool) {
+	maps.DeleteFunc(s.lost, func(_, share string) bool { return share == r.share })
+	st.EachSegment(func(o segment.Object, size uint32) bool {
+		if o.Share == r.share && !listed[o] {
+			s.add(&job{route: r, segment: o, size: size, mayExist: true}, s.read.index)
+		}
+		delete(listed, o)
+		return true
+	})
+}
+
+// sweepTables returns the listed files that no table needs, and adds a job for each table that lacks some.
+func (s *session) sweepTables(ctx context.Context, r *route, tables []*controlpb.Table, files []string) (unknown []string, err error) {
+	needed := map[string]bool{}
+	for _, t := range tables {
+		prefix, lacks := s.prefixOf(t), false
+		names, _, unread := s.filesOf(ctx, r, t, "")
+		if unread != nil && !isGone(unread) {
+			return nil, unread
+		}
+		for _, name := range names {
+			_, there := slices.BinarySearch(files, prefix+name)
+			needed[prefix+name], lacks = true, lacks || !there
+		}
+		if unread == nil && !lacks {
+			continue
+		}
+		moved := false
+		err := s.ask(ctx, func(st *control.State) {
+			now := tableOf(st, t.GetNumber())
+			if moved = pointerOf(now) != pointerOf(t); now != nil {
+				s.add(&job{route: r, table: now}, s.read.index)
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+		if unread != nil && moved {
+			return nil, unread
+		}
+		needed[prefix] = unread != nil // the copy may have the only sound files
+	}
+	return slices.DeleteFunc(slices.Clone(files), func(key string) bool {
+		parts := strings.SplitAfterN(strings.TrimPrefix(key, table.SharePrefix(s.Cluster, r.share)), "/", 3) // the topic, the table's id, the name
+		return len(parts) < 3 || !table.IsFile(parts[2]) || needed[key] || needed[strings.TrimSuffix(key, parts[2])]
+	}), nil
+}
