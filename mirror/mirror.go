@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,12 +24,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/stored"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/mirror/internal/follow"
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
-	"github.com/isthmusdata/isthmus/mirror/internal/stored"
 )
 
 // Config has the role's limits, in bytes.
@@ -148,6 +149,10 @@ func (r *Runner) Run(ctx context.Context) error {
 func (r *Runner) poll(ctx context.Context, asked *questions, followed *followedSources) error {
 	report := r.follower.Report()
 	report.Sources = slices.Sorted(maps.Keys(r.clusters))
+	report.SourceFiles = map[string]string{}
+	for name := range r.clusters {
+		report.SourceFiles[name] = strings.ToValidUTF8(r.deps.Sources[name].Path, "")
+	}
 	report.Answers, report.Hashes = asked.answers()
 	if len(report.GetAnswers()) == 0 { // both may be large
 		report.Followed = followed.take()

@@ -52,25 +52,37 @@ func (r *Runner) openSample(ctx context.Context, kafka, name string) (*sample, e
 		}
 		return s, err
 	}
-	cluster := r.clusters[kafka]
+	return s, s.openAt(ctx, r.clusters[kafka])
+}
+
+func (s *sample) openAt(ctx context.Context, cluster *remote.Cluster) error {
 	s.fetch = func(ctx context.Context, p remote.Partition, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 		req.MinBytes = 0 // Kafka then waits only for tiered storage
 		return cluster.Fetch(ctx, p.Leader, true, req)
 	}
-	v, err := cluster.Survey(ctx, []string{name})
+	v, err := cluster.Survey(ctx, []string{s.name})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	t := v.Topics[name]
+	t := v.Topics[s.name]
 	s.clusterID, s.id, s.partitions, err = v.ClusterID, t.ID, t.Partitions, t.Err
 	for _, p := range t.Partitions {
 		err = cmp.Or(err, p.Err)
 	}
-	return s, err
+	return err
 }
 
 // read visits the records of one fetch. It returns the offset after them, and their size.
 func (s *sample) read(ctx context.Context, index int, from int64, visit func(record.Content) error) (next int64, bytes int, _ error) {
+	got, err := s.fetchAt(ctx, index, from)
+	if err != nil {
+		return from, 0, err
+	}
+	next, err = rows.Each(got, from, s.checker, visit)
+	return next, len(got.RecordBatches), err
+}
+
+func (s *sample) fetchAt(ctx context.Context, index int, from int64) (*kmsg.FetchResponseTopicPartition, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	req, p := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
@@ -79,17 +91,16 @@ func (s *sample) read(ctx context.Context, index int, from int64, visit func(rec
 	req.Topics = []kmsg.FetchRequestTopic{{Topic: s.name, TopicID: s.id, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
 	resp, err := s.fetch(ctx, s.partitions[index], req)
 	if err != nil {
-		return from, 0, err
+		return nil, err
 	}
 	if len(resp.Topics) != 1 || resp.Topics[0].TopicID != s.id || len(resp.Topics[0].Partitions) != 1 {
-		return from, 0, errors.New("the source's answer lacks a partition that was asked for")
+		return nil, errors.New("the source's answer lacks a partition that was asked for")
 	}
 	got := &resp.Topics[0].Partitions[0]
 	if got.ErrorCode != 0 {
-		return from, 0, fmt.Errorf("a fetch of topic %s fails with %s", s.name, kerr.TypedErrorForCode(got.ErrorCode).Message)
+		return nil, fmt.Errorf("a fetch of topic %s fails with %s", s.name, kerr.TypedErrorForCode(got.ErrorCode).Message)
 	}
-	next, err = rows.Each(got, from, s.checker, visit)
-	return next, len(got.RecordBatches), err
+	return got, nil
 }
 
 // addFormats counts how the newest values of some topics are written. Only these counts leave the agent. A topic that can't be read

@@ -31,6 +31,7 @@ func (s *service) mirrorStatuses(st *control.State, r access.Rights, names []str
 				forReader(x)
 			} else {
 				judgeFilter(st, x, s.node.Now(), visited)
+				s.addLate(st, r, x)
 			}
 			if t, ok := st.TopicByName(name); ok && st.IsMirror(t.ID) {
 				x.SchemaProblem = s.schemaProblem(st, &t)
@@ -90,15 +91,16 @@ func (s *service) mirrorWarnings(st *control.State, r access.Rights, visited fun
 		about := func(f finding.Finding) finding.Finding {
 			return f.Of(finding.Mirror, name).Of(finding.Source, m.GetSource().GetKafka()).Run("", "mirror describe %s", name)
 		}
+		recovers := func(f finding.Finding) finding.Finding { return about(f).Run("", "recover") }
 		switch source := mirroring.Name(m.GetSource()); {
 		case m.GetState() == mirrorpb.State_STATE_STOPPED:
 			broken.Add(about(finding.MirrorStopped.Problem("mirror %s has stopped, and keeps its records", name).Because(printable.Line(m.GetReason()))))
 		case x.GetLate() > 0 && m.GetFailedOver():
-			broken.Add(about(finding.LateRecords.Problem("%s", describeReturn(x))))
+			broken.Add(recovers(finding.LateRecords.Problem("%s", describeReturn(x))))
 		case x.GetLate() > 0:
-			broken.Add(about(finding.LateRecords.Problem("%s has got records since mirror %s was promoted, which that topic lacks", source, name)))
+			broken.Add(recovers(finding.LateRecords.Problem("%s has got records since mirror %s was promoted, which that topic lacks", source, name)))
 		case x.GetRecreated() > 0:
-			broken.Add(about(finding.LateRecords.Problem("%s was created again since mirror %s was promoted, and has got records that the topic here lacks: "+
+			broken.Add(recovers(finding.LateRecords.Problem("%s was created again since mirror %s was promoted, and has got records that the topic here lacks: "+
 				"stop their producer", source, name)))
 		case x.GetDelay() != "":
 			delayed.Add(about(finding.MirrorWaits.Warning("mirror %s waits", name).Because(x.GetDelay())))

@@ -63,7 +63,7 @@ var loggedBytes = map[string]int{
 	"Change": maxAccessChange, "ChangeSharing": maxSharingChange, "ChangeTable": maxTableChange, "SetLabels": 512 << 10,
 	"CheckChanges":  maxAccessChange, // not logged, but it must refuse what Change would
 	"InviteAccount": 16 << 10, "ChangeInvitations": 16 << 10, "ChangeTableLogin": 4 << 10, "Restore": 4 << 10, "Purge": 4 << 10,
-	"ChangeUsers": 16 << 10, "ChangeSubject": 16 << 10, "AlterTopicSchemas": 4 << 10, "ChangeMirror": maxMirrorChange,
+	"ChangeUsers": 16 << 10, "ChangeSubject": 16 << 10, "AlterTopicSchemas": 4 << 10, "ChangeMirror": maxMirrorChange, "ChangeLate": 4 << 20,
 }
 
 // The loggedBytes that the reference of limits states.

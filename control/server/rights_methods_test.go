@@ -100,6 +100,7 @@ func decisions(w *partners) map[string]decision {
 		"Schemas/ChangeSubject":     {everybody, deletion("paid-value", 1, false)},
 		"Schemas/AlterTopicSchemas": {"own", &controlpb.AlterTopicSchemasRequest{Topic: "paid", Contract: new(true)}},
 
+		"Late/ListLate": {may: "admin"}, "Late/ChangeLate": {may: "admin"},
 		"Mirrors/ListMirrors": {may: everybody}, "Mirrors/PollMirrors": {},
 		"Mirrors/ChangeMirror": {"own", &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Delete{Delete: "copy"}}},
 		"Mirrors/AskSource":    {"member", &controlpb.AskSourceRequest{Group: "lab", Question: &mirrorpb.Question{}}},

@@ -236,6 +236,7 @@ func (s *service) lead(ctx context.Context) {
 		background.Go(func() { s.runComparisons(ctx) })
 		background.Go(func() { s.runBucketChecks(ctx) })
 		background.Go(func() { s.watchStandby(t) })
+		background.Go(func() { s.runSurveys(ctx) })
 		s.warnIfOpen()
 		s.runTicks(ctx)
 	}

@@ -326,6 +326,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	controlpb.RegisterSharingServiceServer(g, &sharingService{service: s})
 	controlpb.RegisterFilesServiceServer(g, &filesService{service: s})
 	controlpb.RegisterMirrorsServiceServer(g, &mirrorsService{service: s})
+	controlpb.RegisterLateServiceServer(g, &lateService{service: s})
 	controlpb.RegisterSearchesServiceServer(g, &searchesService{service: s})
 	controlpb.RegisterSchemasServiceServer(g, &schemasService{service: s})
 	controlpb.RegisterInvitationsServiceServer(g, &invitationsService{service: s})

@@ -39,6 +39,7 @@ func (s *service) findings(st *control.State, table journal.TableStatus, who acc
 		s.breakWarnings(schemas),
 		s.mirrorWarnings(st, r, visited),
 		s.standbyWarnings(st, r, visited),
+		s.lateWarnings(st, r, visited),
 	)
 	slices.SortStableFunc(all, finding.Compare)
 	return all

@@ -22,6 +22,7 @@ type Source struct {
 	Kafka    *Kafka    `yaml:"kafka"`
 	Registry *Registry `yaml:"registry"`
 	Filters  *Filters  `yaml:"filters"`
+	Path     string    `yaml:"-"` // with which Read finds it from any folder
 }
 
 // Files takes the values of --source, and returns the paths by name.
@@ -62,6 +63,9 @@ func Read(path string) (Source, error) {
 	}
 	if err == nil && s.Filters != nil {
 		err = inSection("filters", s.Filters.open(filepath.Dir(path)))
+	}
+	if s.Path = path; err == nil && !strings.HasPrefix(path, "env:") {
+		s.Path, err = filepath.Abs(path)
 	}
 	if err != nil {
 		return Source{}, fmt.Errorf("%s: %w", path, err)

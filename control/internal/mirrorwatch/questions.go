@@ -86,7 +86,7 @@ func (w *Watch) Poll(group string, session uint64, r *mirrorpb.Report, now int64
 	if w.agents[group] == nil {
 		w.agents[group] = map[uint64]agent{}
 	}
-	a := agent{now, r.GetSources(), r.GetSecretFingerprint()}
+	a := agent{now, r.GetSources(), r.GetSecretFingerprint(), filesOf(r)}
 	w.agents[group][session] = a
 	w.questions[group] = slices.DeleteFunc(w.questions[group], func(q *question) bool {
 		i := slices.IndexFunc(r.GetAnswers(), func(x *mirrorpb.Answer) bool { return x.GetNumber() == q.GetNumber() })

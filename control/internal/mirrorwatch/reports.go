@@ -33,6 +33,7 @@ type agent struct {
 	at          int64
 	sources     []string
 	fingerprint string
+	files       map[string]string // by source
 }
 
 type mirror struct {
@@ -42,8 +43,7 @@ type mirror struct {
 	partitions []partition
 	samples    []sample // oldest first
 
-	copied, moved          int64 // how many offsets it has copied, and since when
-	recreated, recreatedAt int64 // see mirrorpb.Status, and when an agent has last said so
+	copied, moved int64 // how many offsets it has copied, and since when
 }
 
 type fault struct {
@@ -108,9 +108,6 @@ func (w *Watch) Note(session uint64, p *mirrorpb.Progress, partitions int32, why
 	if p.GetKeyLack() != 0 {
 		m.keyLack, m.keyLackAt = p.GetKeyLack(), now
 	}
-	if p.GetRecreated() > 0 {
-		m.recreated, m.recreatedAt = p.GetRecreated(), now
-	}
 	m.partitions = append(m.partitions, make([]partition, max(int(partitions)-len(m.partitions), 0))...)
 	for _, x := range p.GetPartitions() {
 		if i := x.GetIndex(); x.SourceEnd != nil && i >= 0 && i < partitions {
@@ -158,9 +155,6 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	left := m.timeLeft(x.GetOffsetsBehind(), now)
 	if standsStill {
 		return
-	}
-	if now-m.recreatedAt <= reportLife && x.GetMirror().GetState() == mirrorpb.State_STATE_PROMOTED {
-		x.Recreated = m.recreated
 	}
 	if x.GetFault() == "" && now-w.began > reportLife {
 		x.Fault = w.absence(x.GetMirror(), unreported && now-x.GetMirror().GetCreated() > 2*reportLife, now)

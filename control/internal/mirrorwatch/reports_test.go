@@ -143,15 +143,3 @@ func TestAMirrorThatStandsStillIsNotAllRight(t *testing.T) {
 		}
 	}
 }
-
-func TestANewSourceOfAPromotedMirrorIsReported(t *testing.T) {
-	var w Watch
-	w.Reset(0)
-	var got []int64
-	for i, offsets := range []int64{3, 0, 0} {
-		got = append(got, kafkaStatus(&w, mirrorpb.State_STATE_PROMOTED, &mirrorpb.Progress{Recreated: offsets}, "", int64(i+1)*10_000).GetRecreated())
-	}
-	if !slices.Equal(got, []int64{3, 3, 0}) {
-		t.Error(got)
-	}
-}

@@ -30,6 +30,8 @@ type source struct {
 	topicsWanted              int64 // since when the next report of topics is due
 	topicsFault               string
 	unmirrored                []*mirrorpb.SourceTopic
+
+	survey Survey
 }
 
 // source needs mu.

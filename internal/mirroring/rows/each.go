@@ -13,6 +13,19 @@ import (
 // Each visits the committed records in the answer to a fetch, from an offset on, and returns the offset for the next fetch. Like a filter,
 // it passes over the records of a batch that it can't decompress.
 func Each(p *kmsg.FetchResponseTopicPartition, from int64, checker *record.Checker, visit func(record.Content) error) (next int64, _ error) {
+	return EachBatch(p, from, func(batch record.Batch) (err error) {
+		_ = checker.Stream(batch, field.MaxBytes, func(r record.Record) bool {
+			if batch.BaseOffset()+int64(r.OffsetDelta) >= from {
+				err = visit(contentOf(r))
+			}
+			return err == nil
+		})
+		return err
+	})
+}
+
+// EachBatch is Each for the batches with committed records. The first may begin before from.
+func EachBatch(p *kmsg.FetchResponseTopicPartition, from int64, visit func(record.Batch) error) (next int64, _ error) {
 	next, aborted := from, newAborts(p.AbortedTransactions)
 	for data := p.RecordBatches; len(data) > 0; {
 		batch, rest, err := split(data)
@@ -23,12 +36,7 @@ func Each(p *kmsg.FetchResponseTopicPartition, from int64, checker *record.Check
 		}
 		hidden, err := aborted.hides(batch)
 		if err == nil && !hidden {
-			_ = checker.Stream(batch, field.MaxBytes, func(r record.Record) bool {
-				if batch.BaseOffset()+int64(r.OffsetDelta) >= from {
-					err = visit(contentOf(r))
-				}
-				return err == nil
-			})
+			err = visit(batch)
 		}
 		if err != nil {
 			return next, err

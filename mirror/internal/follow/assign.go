@@ -39,12 +39,12 @@ type mirror struct {
 	seeking trouble
 
 	// These fields are used only if the source is at Kafka.
-	watcher            *watcher
-	leaders            []remote.Partition
-	config             map[string]string
-	configAt           time.Time // when config was last read from Kafka
-	lookalike          bool      // the source's log may differ from Apache Kafka's; see remote.Topic
-	recreated          int64     // if the source was deleted and created again: the sum of the new topic's end offsets
+	watcher   *watcher
+	leaders   []remote.Partition
+	config    map[string]string
+	configAt  time.Time // when config was last read from Kafka
+	lookalike bool      // the source's log may differ from Apache Kafka's; see remote.Topic
+
 	looking, surveying trouble
 	missing            time.Time // since when all brokers lack the source topic
 	schemaDoubt        error

@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment/stored"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"github.com/isthmusdata/isthmus/mirror/internal/stored"
 )
 
 // A filter judges deletes by the keys that its mirror has. A cursor gets them at the first such delete, so other mirrors need neither

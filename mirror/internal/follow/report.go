@@ -46,7 +46,7 @@ func (f *Follower) Report() *mirrorpb.Report {
 }
 
 func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
-	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, Recreated: m.recreated, KeyLack: m.keyLack()}
+	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, KeyLack: m.keyLack()}
 	// Only the agent that copies partition 0 reports the source's configs and number of partitions. Two agents that look at different times
 	// would change them back and forth.
 	if m.cursors[0] != nil && m.follows() {
@@ -74,9 +74,6 @@ const schemaTimeout = 5 * time.Second
 func (m *mirror) fault() error {
 	if m.forbidden != nil {
 		return m.forbidden
-	}
-	if !m.follows() && len(m.leaders) > int(m.GetPartitions()) {
-		return fmt.Errorf("%s has got new partitions, whose records are neither copied nor counted", mirroring.Name(m.source))
 	}
 	if m.schemaDoubt != nil && time.Since(m.waiting) > schemaTimeout {
 		return fmt.Errorf("readers might decode new records wrongly, because %w", m.schemaDoubt)

@@ -117,9 +117,6 @@ func (f *Follower) survey(ctx context.Context, w *watcher, mirrors []*mirror) (f
 			m.surveying.fail(fmt.Errorf("the mirror can't follow its source's retention and configs: %w", err), 0)
 			failed = true
 		}
-		if surveyErr == nil {
-			m.recreated = m.successorIn(v)
-		}
 		if surveyErr == nil && m.follows() && m.lackedBy(v) {
 			lacking = append(lacking, m)
 		} else {
@@ -161,17 +158,6 @@ func (f *Follower) learn(m *mirror, t *remote.Topic, asked time.Time) error {
 
 func (m *mirror) lackedBy(v *remote.View) bool {
 	return v.ClusterID == m.source.GetClusterId() && v.Topics[m.source.GetTopic()].Lacks(m.sourceID)
-}
-
-// successorIn returns the sum of the end offsets of a new topic that has the name of a mirror's deleted source, or 0. The sum shows people
-// that a producer still writes to Kafka, and may have created the topic again.
-func (m *mirror) successorIn(v *remote.View) (offsets int64) {
-	if t := v.Topics[m.source.GetTopic()]; m.lackedBy(v) {
-		for _, p := range t.Partitions {
-			offsets += p.End
-		}
-	}
-	return offsets
 }
 
 // confirmDeletions stops the mirrors whose sources every broker has lacked for a while. One broker's metadata may lag.

@@ -130,15 +130,10 @@ func TestTheSourceOfAPromotedMirrorIsOnlyWatched(t *testing.T) {
 		r.expect(m.progress.Partitions[0].GetSourceEnd() == 13 && r.shares[0].puts == 1, "%v, %+v", m.progress, r.shares[0])
 		r.kafka.logs = append(r.kafka.logs, &fakeLog{})
 		r.pass(5 * time.Second)
-		r.says(m, "new partitions", "")
+		r.says(m, "", "")
 		r.kafka.id = topic.ID{}
 		r.pass(time.Minute)
 		r.says(m, "", "")
-		r.expect(m.progress.Recreated == 0, "%v", m.progress)
-		r.kafka.id, r.kafka.logs = topic.ID{97}, []*fakeLog{{}}
-		r.kafka.logs[0].append(2, 10)
-		r.pass(5 * time.Second)
-		r.expect(m.progress.Recreated == 2, "%v", m.progress)
 	})
 }
 

@@ -143,11 +143,11 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	old.types("late\n", "produce carts", 0)
 	var copies string
 	eventually.True(t, "the late record is reported", func() bool {
-		copies = regexp.MustCompile(`isthmus consume .*`).FindString(d.runs("mirror describe carts"))
+		copies = regexp.MustCompile(`isthmus recover .*`).FindString(d.runs("mirror describe carts"))
 		return copies != ""
 	})
 	d.types("", "status --verbose", 1, "2 promoted")
-	d.follows([]docpage.Command{{Text: strings.Replace(copies, "KAFKA:9092", prod.kafka, 1)}})
+	d.follows([]docpage.Command{{Text: copies}, {Text: copies}})
 	d.runs("mirror delete carts", "topic carts stays")
 	if got := d.runs("consume carts --consumer-group billing"); got != "b\nlate\n" {
 		t.Errorf("the consumer group continues with %q", got)

@@ -1,7 +1,6 @@
 package mirrors
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,7 +16,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
-	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -174,17 +172,7 @@ func (c *Cluster) hasRoleAt(group string, share client.Share) bool {
 
 // named gives a grant a name that is free, or that an earlier run has given it.
 func (p *Plan) named(c *Cluster, g client.AccessGrant) client.AccessGrant {
-	base := g.Group + "-" + g.Access + "-" + cmp.Or(g.Topic, g.Share)
-	base = base[:min(len(base), segment.MaxName-len("-1000"))]
-	taken := func(x client.AccessGrant) bool {
-		x.Waits, x.Unasked = false, false
-		return x.Name == g.Name && x != g
-	}
-	g.Name = base
-	for n, all := 2, slices.Concat(c.Grants, c.Offers, p.grants); slices.ContainsFunc(all, taken); n++ {
-		g.Name = fmt.Sprintf("%s-%d", base, n)
-	}
-	return g
+	return grants.Named(g, slices.Concat(c.Grants, c.Offers, p.grants))
 }
 
 func existing(s *mirrorpb.Status, settings *mirrorpb.Settings) planned {

@@ -35,6 +35,7 @@ var recorded = map[string][]string{
 	"Schemas/AlterTopicSchemas":     {"alter the schemas"},
 	"Schemas/CopySchema":            {"copy schema"},
 	"Schemas/DeriveSchema":          {"derive schema"},
+	"Late/ChangeLate":               {"recover the late records", "discard the late records"},
 	"Mirrors/ChangeMirror":          {"create mirror", "alter mirror", "promote mirror", "fail over mirror", "import positions", "follow the committed offsets"},
 	"Sharing/ChangeSharing":         {"make request", "request {number} is", "review: ", "describe ", "accept grant"},
 	"Invitations/InviteAccount":     {"invite {name} account", "invite a guest"},
@@ -68,7 +69,7 @@ var unrecorded = map[string]string{
 	"they only read": `Auth/Begin Index/Plan Index/Watch Index/ListOffsets Walls/Walls Walls/Audit Walls/Budgets Walls/Access DeletedTopics/ListDeleted
 		Status/Status Status/Meter Status/Objects Status/Entries Status/Activity Status/Backup Erasures/ListErasures Files/FileFacts Files/CheckChanges
 		Invitations/Invitations Invitations/BucketRole Invitations/GroupAccounts Invitations/AgentIssuers Invitations/ReadInvitation
-		Mirrors/ListMirrors Mirrors/AskSource Rights/Rights Schemas/FindSchema Schemas/ListSubjects Schemas/ListTopicSchemas
+		Late/ListLate Mirrors/ListMirrors Mirrors/AskSource Rights/Rights Schemas/FindSchema Schemas/ListSubjects Schemas/ListTopicSchemas
 		Searches/FindTime Searches/PlanSearch Searches/SearchPart Sharing/Find Sharing/ListRequests Sharing/Reminders Sharing/Reviews
 		TableCatalog/ListTableLogins TableCatalog/GrantedTables TableRoles/TableRoles Tables/ListTables Traffic/Flows Traffic/History Traffic/Readers
 		Users/Users Acls/ListClientRules Acls/CheckClient Acls/TopicUsers Standby/StandbyPosition`,

@@ -53,6 +53,7 @@ type Mirror struct {
 	Missed     int64  `json:"missed"`
 	Late       int64  `json:"late"`
 	Recreated  int64  `json:"recreated,omitempty"` // offsets of a new topic with the name of a promoted mirror's source
+	Recover    string `json:"recover,omitempty"`   // the command that appends all late records
 	Unreadable int64  `json:"misfits,omitempty"`   // records that the filter has withheld, because it couldn't judge them
 	Bytes      int64  `json:"bytes"`
 
@@ -88,7 +89,7 @@ type Partition struct {
 	Missed    int64  `json:"missed"`
 	Late      int64  `json:"late"`
 	Resumed   int64  `json:"resumed,omitempty"`   // after a failover: the first offset for new records. Those from Next on have none
-	CopyLate  string `json:"copy_late,omitempty"` // the command that copies the late records
+	CopyLate  string `json:"copy_late,omitempty"` // Mirror.Recover, if the partition has late records
 
 	Unreadable *Unreadable `json:"misfits,omitempty"`
 }
@@ -109,15 +110,17 @@ func Of(s *mirrorpb.Status) Mirror {
 		FailedOver: pb.GetFailedOver(), AnsweredMsAgo: s.AnsweredMsAgo, WidestGap: s.GetWidestGap(), BeyondGap: s.GetBeyondGap(),
 		Losses: s.GetRecopy().GetLosses(), SourceMoves: s.GetSourceMoves(), MissingSchemas: s.GetMissingSchemas(),
 	}
+	if m.Late+m.Recreated > 0 && m.Source != "" {
+		m.Recover = "isthmus recover " + shell.Quote(m.Topic) + " --source " + shell.Quote(pb.GetSource().GetKafka()+"="+cmp.Or(s.GetSourceFile(), "FILE"))
+	}
 	for _, x := range s.GetPartitions() {
 		at := x.GetPosition()
 		p := Partition{
 			Index: at.GetIndex(), Start: x.GetStart(), End: x.GetEnd(), Next: at.GetNext(), SourceEnd: x.SourceEnd,
 			LagMs: x.GetLagMs(), Missed: at.GetMissed(), Late: at.GetLate(), Resumed: at.GetResumed(), Unreadable: unreadableOf(at.GetMisfits()),
 		}
-		if p.Late > 0 && m.Source != "" {
-			p.CopyLate = fmt.Sprintf("isthmus consume %s --brokers KAFKA:9092 --partition %d --from %d --until %d --raw --output json | isthmus produce %s --format json",
-				shell.Quote(pb.GetSource().GetTopic()), p.Index, p.Next, p.Next+p.Late, shell.Quote(m.Topic))
+		if p.Late > 0 {
+			p.CopyLate = m.Recover
 		}
 		m.Partitions = append(m.Partitions, p)
 	}

@@ -1,4 +1,4 @@
-// Package data has the commands for records: produce, consume, topic, erase, schema, consumer-group, transaction and bench.
+// Package data has the commands for records: produce, consume, topic, erase, recover, schema, consumer-group, transaction and bench.
 package data
 
 import (
@@ -9,7 +9,7 @@ import (
 
 // Commands returns the commands of this family.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newProduce(), newConsume(), newTopic(), newErase(), newSchema(), newConsumerGroup(), newTransaction(), newBench()}
+	return []*cobra.Command{newProduce(), newConsume(), newTopic(), newErase(), newRecover(), newSchema(), newConsumerGroup(), newTransaction(), newBench()}
 }
 
 // ForConsole returns the commands that the console's forms may run.

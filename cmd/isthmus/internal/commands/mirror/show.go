@@ -64,7 +64,7 @@ func newDescribe() *cobra.Command {
 fields that the filter doesn't name, and whether they pass.
 
 For a week after a promotion or a failover, it also reports records that only the source has,
-with the commands that copy them. After a failover, it shows each partition's gap, and warns if the gap was too small.`,
+with the command that appends them. After a failover, it shows each partition's gap, and warns if the gap was too small.`,
 		Example: "  isthmus mirror describe copy\n  isthmus mirror describe copy --wait 1h",
 	}
 	at := mirrors.AddBrokerFlags(cmd.Flags(), "a filter on plain JSON, to find the source's other fields")
@@ -153,7 +153,6 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if err := printUnreadable(o, m); err != nil {
 		return err
 	}
-	var late []string
 	rows = nil
 	for _, p := range m.Partitions {
 		end, lag := "-", "-"
@@ -170,9 +169,7 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 		if m.FailedOver {
 			row = append(row, gapOf(p), p.Late)
 		}
-		if rows = append(rows, row); p.CopyLate != "" {
-			late = append(late, printable.Line(p.CopyLate))
-		}
+		rows = append(rows, row)
 	}
 	heading := "\nPARTITION\tSTART\tEND\tSOURCE END\tLAG\tMISSED"
 	if m.Filter != nil {
@@ -182,12 +179,12 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if m.FailedOver {
 		heading, cause = heading+"\tGAP\tLACKS", "%s has records that this topic lacks since its failover. Stop its producers."
 	}
-	if err := o.Print(nil, heading, rows); err != nil || len(late) == 0 {
+	if err := o.Print(nil, heading, rows); err != nil || m.Recover == "" {
 		return err
 	}
-	fmt.Fprintf(play.Advising(o.Out), "\n"+cause+" Then run this once, with Kafka's\n"+
-		"address and login. It appends them here at new offsets.\n  %s\nThis then ends the report and the watch, and keeps the topic:\n  isthmus mirror delete %s\n",
-		m.Origin(), strings.Join(late, "\n  "), m.Topic)
+	fmt.Fprintf(play.Advising(o.Out), "\n"+cause+" Then run this where the source's\n"+
+		"file is. It appends the records at new offsets.\n  %s\nThis then ends the report and the watch, and keeps the topic:\n  isthmus mirror delete %s\n",
+		m.Origin(), printable.Line(m.Recover), m.Topic)
 	return nil
 }
 

@@ -53,7 +53,7 @@ var purposes = []struct {
 	commands []string
 }{
 	{"Try isthmus:", []string{"demo", "playground"}},
-	{"Use a cluster:", []string{"produce", "consume", "topic", "erase", "schema", "table", "consumer-group", "transaction", "context"}},
+	{"Use a cluster:", []string{"produce", "consume", "topic", "erase", "recover", "schema", "table", "consumer-group", "transaction", "context"}},
 	{"Watch a cluster:", []string{"console", "status", "health", "top", "audit", "cost"}},
 	{"Run a cluster:", []string{"control", "agent", "catalog", "standby", "session", "doctor", "segment", "bench"}},
 	{"Share between accounts:", []string{"invite", "join", "find", "request", "mirror"}},

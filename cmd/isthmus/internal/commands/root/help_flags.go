@@ -60,6 +60,7 @@ var usualFlags = map[string]string{
 	"cost":               "write read retention cloud region zones partitions compression since output",
 	"doctor":             "bucket cluster share group role role-arn external-id kms-key report output",
 	"erase":              "topic where key field values partition offset dry-run yes max-records now output",
+	"recover":            "discard source brokers force yes output",
 	"grant create":       "group access topic prefix share until create-topics mirror where keep drop hash keep-rest yes",
 	"group alter":        "roles zones note topic-prefix bytes-in bytes-out requests connections",
 	"group create":       "roles zones note topic-prefix bytes-in bytes-out requests connections",

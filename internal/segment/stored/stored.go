@@ -1,5 +1,5 @@
-// Package stored reads what a mirror has, for the agents that copy it. It doesn't use the fetch path: the locations would stay in the
-// cache there, from which clients of the agent would get records that no grant lets them read.
+// Package stored reads a partition's records straight from the bucket. The agents of mirrors need that: with the fetch path, the locations
+// would stay in its cache, from which their clients would get records that no grant lets them read.
 package stored
 
 import (
@@ -28,14 +28,14 @@ const (
 // ErrPlain says that the control plane doesn't name objects that aren't encrypted, because they may have other topics too.
 var ErrPlain = errors.New("its objects are not encrypted, and its share has other topics")
 
-// Reader reads the mirrors of the agent's group.
+// Reader reads partitions.
 type Reader struct {
 	Plan func(context.Context, segment.PlanQuery) (segment.PartitionPlan, error)
 	Get  func(ctx context.Context, o segment.Object, position, length int64) ([]byte, error)
 }
 
 // Read shows the batches with the offsets from from until end to each, in order and with their first offsets. They may have further
-// records. It fails if the mirror loses any of those offsets meanwhile.
+// records. It fails if the partition loses any of those offsets meanwhile.
 func (r Reader) Read(ctx context.Context, p topic.Partition, from, end int64, each func(b record.Batch, base int64) error) error {
 	for from < end {
 		plan, err := r.Plan(ctx, segment.PlanQuery{Partition: p, Offset: topic.Offset(from), MaxBytes: planBytes})

@@ -1,0 +1,277 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/offsets"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// newLateBed has failed over with 10 records of carts, whose source has 30.
+func newLateBed(t *testing.T, config map[string]string) *mirrorBed {
+	b := newKafkaBed(t, config)
+	b.ok(b.pattern("export"))
+	b.ok(b.failover("carts"))
+	b.pass(1000)
+	b.sourceEndsAt(30)
+	return b
+}
+
+func (b *mirrorBed) lateCarts() *controlpb.LateTopic {
+	same, _ := b.LateOfMirror(b.topic("carts").ID, nil)
+	return same
+}
+
+func describeLate(all ...*controlpb.LateTopic) string {
+	var texts []string
+	for _, late := range all {
+		for _, p := range late.GetPartitions() {
+			texts = append(texts, fmt.Sprintf("%s/%d:%d-%d", late.GetName(), p.GetIndex(), p.GetFrom(), p.GetEnd()))
+		}
+	}
+	return strings.Join(texts, " ")
+}
+
+func (b *mirrorBed) newProducer() int64 {
+	return b.ok(&controlpb.InitProducerCommand{Group: "export", ProducerId: -1, Epoch: -1}).ProducerID
+}
+
+// announcing plans batches for partition 0. Without offsets, it only begins.
+func announcing(late *controlpb.LateTopic, producer int64, offsets ...int64) *controlpb.ChangeLateRequest {
+	q := &controlpb.ChangeLateRequest{Topic: late, Producer: producer}
+	if len(offsets) > 0 {
+		q.Steps = []*controlpb.RecoveryStep{{Next: offsets[0], Ends: offsets[1:]}}
+	}
+	return q
+}
+
+// produce commits a batch of five records to partition 0, and returns its code.
+func (b *mirrorBed) produce(name string, producer int64, first int32, transaction uint64) int16 {
+	t := b.topic(name)
+	row := segment.Row{
+		Partition: topic.Partition{Topic: t.ID}, Length: 100, Records: 5, Transaction: transaction,
+		Producer: segment.Producer{ID: producer, First: first, Last: first + 4},
+	}
+	reply := b.do(&controlpb.CommitRequest{
+		Session: b.session, Share: t.Share, Sequence: b.last[t.Share] + 1, After: b.last[t.Share], Acked: b.last[t.Share], Nonce: make([]byte, 12),
+		Manifest: segment.AppendManifest(nil, &segment.Manifest{Size: 100, Rows: []segment.Row{row}}),
+	}).Reply
+	b.last[t.Share] = reply.Last
+	return reply.Answers[0].Code
+}
+
+func TestEachLateRecordIsAppendedOnce(t *testing.T) {
+	b := newLateBed(t, nil)
+	late, first, second := b.lateCarts(), b.newProducer(), b.newProducer()
+	send := func(producer int64, sequence int32) int16 {
+		return b.produce("carts", producer, sequence, segment.NoTransaction)
+	}
+	b.ok(announcing(late, first, 10, 17, 22))
+	b.equal([]int16{send(first, 0), send(first, 0)}, "[0 0]") // the second is a duplicate
+	b.equal(describeLate(b.lateCarts()), "carts/0:17-30")
+	b.refused(announcing(late, first, 10, 17, 22), "recovered or trimmed by now")
+
+	b.State = restored(t, snapshotOf(t, b.State), testLimits())
+	b.ok(announcing(late, second))
+	b.equal(send(second, 0), kafka.PolicyViolation) // the first run has announced that batch
+	b.ok(announcing(late, second, 17, 22))
+	b.equal([]int16{send(first, 5), send(second, 0), send(second, 5), send(second, 0)}, "[44 0 44 0]")
+	b.refused(announcing(late, first, 22, 27), "taken over")
+	b.equal(describeLate(b.lateCarts()), "carts/0:22-30")
+	b.has("carts", "0 to 10020, next 10, missed 0")
+
+	b.ok(announcing(late, second, 22, 27))
+	b.ok(announcing(late, 0, 30))
+	b.equal([]any{send(second, 5), b.lateCarts() == nil}, "[44 true]")
+	b.pass(1000)
+	b.sourceEndsAt(31)
+	b.equal(describeLate(b.lateCarts()), "carts/0:30-31")
+	b.refused(announcing(late, b.newProducer(), 30, 29), "must rise")
+
+	b.ok(mirrorDeletion("carts"))
+	b.refused(announcing(late, b.newProducer()), "no longer watched")
+	b.equal([]int{b.late.recoveries.Len(), b.late.watched.Len(), len(b.late.byTarget)}, "[0 0 0]")
+}
+
+func TestLateRecordsReplaceNoNewerValuesAndGetNoNewReaders(t *testing.T) {
+	b := newLateBed(t, nil)
+	b.ok(&controlpb.AlterTopicConfigCommand{Id: b.id("carts"), Config: map[string]string{"cleanup.policy": "compact"}})
+	begin := announcing(b.lateCarts(), b.newProducer())
+	b.refused(begin, "there is no topic carts-late")
+	for _, c := range []struct{ share, policy, refusal string }{{"more", "delete", "other readers"}, {"acme", "compact", "could replace newer ones"}} {
+		b.ok(&controlpb.CreateTopicCommand{Name: "carts-late", Id: b.newID(), Share: c.share, Partitions: 1, Config: map[string]string{"cleanup.policy": c.policy}})
+		b.refused(begin, c.refusal)
+		b.ok(&controlpb.DeleteTopicCommand{Id: b.id("carts-late")})
+	}
+	b.ok(&controlpb.CreateTopicCommand{Name: "carts-late", Id: b.newID(), Share: "acme", Partitions: 1})
+	b.ok(begin)
+	b.equal(registryHost{accessHost{b.State}}.OutsideName(b.topic("carts-late")), "carts")
+	b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, &controlpb.Grant{
+		Name: "partner", Group: "partner", Share: "acme", Access: controlpb.RoleFetch, Topic: "carts-", Prefix: true,
+	})})
+	b.refused(begin, "group partner could read carts-late")
+}
+
+func TestLateRecordsKeepAnErasureFromBeingDone(t *testing.T) {
+	b := &erasingBed{mirrorBed: newLateBed(t, nil)}
+	number := b.ok(b.erasing("carts", &controlpb.ErasedPartition{End: 10, Offsets: offsets.Of(3)})).Number
+	q := announcing(b.lateCarts(), b.newProducer(), 10, 15)
+	b.refused(q, "could bring back what erasure")
+	q.DespiteErasures = true
+	b.ok(q)
+	b.erasures.setEnd(b.erasures.erasure(number), b.now, 0)
+	b.equal(b.Receipts(access.Rights{Admin: true}, b.now).Of(number).GetState(), controlpb.ErasureState_ERASURE_STATE_INCOMPLETE)
+}
+
+func TestAllTopicsAtAWatchedSourceAreCompared(t *testing.T) {
+	b := newLateBed(t, nil)
+	b.State = restored(t, snapshotOf(t, b.State), testLimits())
+	b.equal(b.WatchedSources(unpaced)[0].Topics, "[*s carts]")
+	there := func(name, id string, ends ...int64) *mirrorpb.SourceTopic {
+		x := &mirrorpb.SourceTopic{Name: name, Id: []byte(id)}
+		for _, end := range ends {
+			x.Partitions = append(x.Partitions, &mirrorpb.SourcePartition{Start: min(end, 2), End: end})
+		}
+		return x
+	}
+	compare := func(cluster string, topics ...*mirrorpb.SourceTopic) string {
+		seen := &mirrorpb.Answer{ClusterId: cluster, Topics: topics}
+		same, successor := b.LateOfMirror(b.topic("carts").ID, seen)
+		others, fault := b.LateWithoutMirror("export", "prod", seen, unpaced)
+		return describeLate(append(others, same, successor)...) + fault
+	}
+	b.equal(compare("kafka", there("carts", "1", 35, 4), there("empties", "2", 0), there("news", "3", 7), there("other", "4", 7)), "news/0:2-7 carts/0:10-35 carts/1:0-4")
+	b.equal(compare("kafka", there("carts", "5", 6)), "carts/0:10-30 carts/0:2-6")
+	b.equal(compare("kafka", &mirrorpb.SourceTopic{Name: "news", Fault: "denied"}), "carts/0:10-30topic news: denied")
+	b.equal(strings.HasPrefix(compare("another", there("carts", "1", 99)), "carts/0:10-30source prod is another cluster"), true)
+
+	news, _ := b.LateWithoutMirror("export", "prod", &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{there("news", "3", 7)}}, unpaced)
+	b.DescribeLate(news[0])
+	b.equal([]string{news[0].GetTarget(), news[0].GetShare(), news[0].GetFault()}, "[eu-news acme ]")
+	b.ok(announcing(news[0], 0, 7))
+	b.equal(compare("kafka", there("news", "3", 8)), "news/0:7-8 carts/0:10-30")
+}
+
+func TestATrimBeyondTheGapDropsTheKnownLateRecordsAtKafka(t *testing.T) {
+	b := newLateBed(t, nil)
+	b.trimTo("carts", 20)
+	b.equal(describeLate(b.lateCarts()), "carts/0:10-30")
+	b.trimTo("carts", 10_010)
+	b.pass(1000)
+	b.sourceEndsAt(33)
+	b.equal(describeLate(b.lateCarts()), "carts/0:30-33")
+}
+
+func TestI4EarlierRulesCountNoLateRecords(t *testing.T) {
+	b := newMirrorBedWith(t, base.LateRules-1)
+	b.ok(b.creation("carts", "carts", "acme"))
+	b.ok(b.pattern("export"))
+	b.ok(b.failover("carts"))
+	b.pass(1000)
+	b.sourceEndsAt(30)
+	b.trimTo("carts", 10_000)
+	b.refused(announcing(b.lateCarts(), 0, 30), base.NeedsUpgrade)
+	b.equal([]int{b.late.recoveries.Len(), b.late.watched.Len()}, "[0 0]")
+}
+
+// pairedBed returns a bed with a standby, and ten records in orders.
+func pairedBed(t *testing.T) *mirrorBed {
+	b := newMirrorBed(t)
+	for _, share := range []string{"default", "acme", "more"} {
+		b.MoveShare(share, "mem://eu")
+	}
+	b.ok(&controlpb.PairCommand{Change: &controlpb.PairCommand_Put{Put: &controlpb.Pair{Standby: &controlpb.BucketPlace{Bucket: "mem://us"}}}})
+	b.write("orders", 10)
+	return b
+}
+
+// failOver returns what a failover makes of the present state. The bed goes on as the old cluster.
+func (b *mirrorBed) failOver() *mirrorBed {
+	today := &mirrorBed{State: restored(b.t, snapshotOf(b.t, b.State), b.Limits()), t: b.t, now: b.now, ids: b.ids + 1000}
+	today.SwapBuckets(&controlpb.Failover{Incarnation: b.Meta().Incarnation})
+	today.BeginIncarnation(b.Meta().Incarnation+1, Origin{Copied: true, FailoverAt: b.now}, func() []byte { return []byte("new key") })
+	today.State = restored(b.t, snapshotOf(b.t, today.State), today.Limits())
+	today.logIn("export", controlpb.RoleProduce)
+	return today
+}
+
+// transact opens a transaction with five records in orders, and returns a function that ends it.
+func (b *mirrorBed) transact(id string) (producer int64, end func(commit bool)) {
+	producer = b.ok(&controlpb.InitTransactionsCommand{TransactionalId: id, Group: "export", TimeoutMs: 60_000, ProducerId: -1, Epoch: -1}).ProducerID
+	b.equal(b.produce("orders", producer, 0, segment.EpochTransaction), 0)
+	return producer, func(commit bool) {
+		b.ok(&controlpb.EndTransactionCommand{TransactionalId: id, Group: "export", ProducerId: producer, Commit: commit})
+	}
+}
+
+func TestOnlyWhatTheOldIncarnationHasCommittedIsLate(t *testing.T) {
+	old := pairedBed(t)
+	aborts, abort := old.transact("aborts")    // 10 to 14
+	commits, commit := old.transact("commits") // 15 to 19
+	stays, _ := old.transact("stays")          // 20 to 24
+	old.write("orders", 5)
+	today := old.failOver()
+	old.equal(CompareLate(old.State, today.State).Settled(), true)
+
+	abort(false)
+	commit(true)
+	old.equal(describeLate(CompareLate(old.State, today.State).Topics...), "orders/0:15-32")
+	old.write("orders", 5) // 32 to 36
+	old.ok((&erasingBed{mirrorBed: old}).erasing("orders", &controlpb.ErasedPartition{End: 37, Offsets: offsets.Of(33)}))
+	isLate, none := old.IsLate(today.Forks()[0], topic.Partition{Topic: old.topic("orders").ID}), int64(segment.NoProducer)
+	old.equal([]bool{isLate(15, commits), isLate(32, none)}, "[true true]")
+	old.equal([]bool{isLate(9, none), isLate(10, aborts), isLate(20, stays), isLate(25, none), isLate(33, none)}, "[false false false false false]")
+}
+
+func TestAFailoverIsSettledOnlyWhenNothingIsLate(t *testing.T) {
+	old := pairedBed(t)
+	for _, name := range []string{"again", "purged", "trimmed"} {
+		old.ok(&controlpb.CreateTopicCommand{Name: name, Id: old.newID(), Share: "default", Partitions: 1})
+	}
+	old.ok(old.creation("copy", "orders", "acme"))
+	old.equal(CompareLate(old.State, old.State).Settled(), false) // it knows no failover
+	today := old.failOver()
+	old.ok(&controlpb.DeleteTopicCommand{Id: old.id("again")})
+	for _, name := range []string{"again", "new"} {
+		old.ok(&controlpb.CreateTopicCommand{Name: name, Id: old.newID(), Share: "more", Partitions: 1})
+	}
+	for _, name := range []string{"again", "new", "orders", "purged", "trimmed"} {
+		old.write(name, 5)
+	}
+	old.write("copy", 5, spanOf(0, 0, 5, 5))
+	old.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "acme-fetch"}}, Identity: "admin"})
+	late := CompareLate(old.State, today.State)
+	old.equal(describeLate(late.Topics...), "again/0:0-5 new/0:0-5 orders/0:10-15 purged/0:0-5 trimmed/0:0-5")
+
+	today.refused(announcing(late.Topics[0], today.newProducer()), "other readers")
+	purged := today.id("purged")
+	today.ok(&controlpb.DeleteTopicCommand{Id: purged})
+	today.refused(announcing(late.Topics[3], today.newProducer()), "topic undelete")
+	today.ok(&controlpb.PurgeTopicCommand{Id: purged})
+	today.trimTo("orders", 12) // inside the gap
+	today.trimTo("trimmed", 10_000)
+	old.pass(1000)
+	old.write("trimmed", 2)
+	old.equal(describeLate(CompareLate(old.State, today.State).Topics...), "again/0:0-5 new/0:0-5 orders/0:10-15 trimmed/0:5-7")
+
+	producer := today.newProducer()
+	today.ok(announcing(late.Topics[2], producer, 10, 15))
+	today.equal(today.produce("orders", producer, 0, segment.NoTransaction), 0)
+	for _, x := range []*controlpb.LateTopic{late.Topics[0], late.Topics[1], late.Topics[4]} {
+		today.ok(announcing(x, 0, 7))
+	}
+	late = CompareLate(old.State, today.State)
+	revoked := slices.ContainsFunc(late.Changes, func(c *controlpb.UndoneChange) bool { return strings.Contains(c.GetChange(), "acme-fetch") })
+	old.equal([]any{len(late.Topics), revoked, late.Settled()}, "[0 true false]")
+	today.ok(&controlpb.ChangeLateRequest{DiscardFork: old.Meta().Incarnation})
+	old.equal([]any{CompareLate(old.State, today.State).Settled(), len(today.Forks())}, "[true 0]")
+}
