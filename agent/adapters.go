@@ -56,6 +56,11 @@ func (i index) Watch(ctx context.Context) (fetch.Watch, error) {
 	return stream, nil
 }
 
+// taskStore returns the bucket of a share, for a task that the worker has just got.
+func (a *Agent) taskStore(ctx context.Context, share string) (jobs.Store, error) {
+	return a.stores.jobsStoreIn(ctx, a.incarnation(), share)
+}
+
 // taskSource implements jobs.Control.
 type taskSource struct {
 	client      *client.Client

@@ -214,7 +214,7 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 			return err
 		}
 		a.worker, err = jobs.New(a.config.Jobs, jobs.Deps{
-			Cluster: a.grant.Cluster, ClusterID: a.grant.ClusterID, Control: taskSource{a.client, a.config.Group, a.incarnation}, Stores: a.stores.jobsStore,
+			Cluster: a.grant.Cluster, ClusterID: a.grant.ClusterID, Control: taskSource{a.client, a.config.Group, a.incarnation}, Stores: a.taskStore,
 			Busy: func() bool { return a.produced.within(busyFor) || a.fetched.within(busyFor) }, Schemas: schemas, Log: a.log, Registry: a.deps.Registry,
 			TopicSchemas: a.tableSchemas,
 		})

@@ -66,6 +66,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 				Denied:      func(share, role string, why error) { a.setDenied(life, share, role, why) },
 			}, a.grant.Shares)
 			if err == nil {
+				a.stores.incarnation = a.grant.Incarnation
 				a.loaded.Add(a.stores.certificates)
 			}
 			return err
@@ -96,7 +97,7 @@ func (a *Agent) loggedIn(life context.Context, g client.Grant) {
 	if a.group != nil {
 		a.waitsFor("")
 		a.setUnreachable(life, loginPart, false)
-		a.stores.beginSession(g.Shares)
+		a.stores.follow(g.Incarnation, a.stores.beginSession, g.Shares)
 		a.changeKeys(life, g.Keys)
 		a.setQuota(g.Quota, g.Agents)
 		a.membership.BeatNow() // ACLs may have changed while the agent had no session
@@ -109,7 +110,7 @@ func (a *Agent) loggedIn(life context.Context, g client.Grant) {
 
 // accessChanged runs when grants, shares or quotas may have changed. The agent asks for its topics again.
 func (a *Agent) accessChanged(b client.Beat) {
-	a.stores.setShares(b.Shares)
+	a.stores.follow(b.Incarnation, a.stores.setShares, b.Shares)
 	a.topics.AccessChanged()
 	a.registry.AccessChanged()
 	a.setQuota(b.Quota, b.Agents)

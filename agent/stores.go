@@ -53,6 +53,9 @@ type stores struct {
 	credMetrics *creds.Metrics
 	current     atomic.Pointer[[]client.Share]
 
+	following   sync.Mutex // held while incarnation and the shares change together
+	incarnation uint32     // that has named the shares
+
 	mu        sync.Mutex
 	shares    map[string]client.Share
 	encrypted map[string]bool // also of shares whose grant has ended in this session, because their stores stay open
@@ -95,13 +98,14 @@ func (s *stores) retire(key shareRole) {
 	o := s.opened[key]
 	o.cancel()
 	o.access.ignoreDenials()
+	o.watched.retire()
 	o.Ignore(true)
 	s.retired = append(s.retired, o)
 	delete(s.opened, key)
 }
 
-// setShares sets the shares that are granted. A share keeps its bucket, but its role and other settings can change. If an open
-// share is no longer granted, requests to it fail; that is not reported as a loss of access.
+// setShares sets the shares that are granted. A share's role and other settings can change, and a new incarnation can have it in another
+// bucket. If an open share is no longer granted, requests to it fail; that is not reported as a loss of access.
 func (s *stores) setShares(shares []client.Share) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,6 +134,17 @@ func (s *stores) setShares(shares []client.Share) {
 		if o.settings != settingsOf(share, s.roleOf(share, key.role)) {
 			s.retire(key)
 		}
+	}
+}
+
+// follow passes the shares of an incarnation to set, unless a later one has named its shares already. A late answer of the old control
+// plane would otherwise send new segments to the old bucket.
+func (s *stores) follow(incarnation uint32, set func([]client.Share), shares []client.Share) {
+	s.following.Lock()
+	defer s.following.Unlock()
+	if incarnation >= s.incarnation {
+		set(shares)
+		s.incarnation = incarnation
 	}
 }
 
@@ -337,6 +352,17 @@ func (s *stores) jobsStore(ctx context.Context, share string) (jobs.Store, error
 		return nil, err
 	}
 	return o.Store, nil
+}
+
+// jobsStoreIn is jobsStore for a task of an incarnation, which a worker can get just before the agent has that incarnation's shares.
+func (s *stores) jobsStoreIn(ctx context.Context, incarnation uint32, share string) (jobs.Store, error) {
+	s.following.Lock()
+	known := s.incarnation
+	s.following.Unlock()
+	if known < incarnation {
+		return nil, fmt.Errorf("%w: the agent doesn't know yet where share %s is after the restore", objstore.ErrUnavailable, share)
+	}
+	return s.jobsStore(ctx, share)
 }
 
 func (s *stores) close() {

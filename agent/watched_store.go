@@ -31,6 +31,7 @@ type watchedStore struct {
 	answered    time.Time // the last answer
 	silent      time.Time // since then a request has waited for an answer; zero: the bucket answers
 	unreachable bool      // what notify was called with last
+	retired     bool      // see retire
 }
 
 // watchBucket returns a store that calls notify when the bucket becomes unreachable, and when it answers again. It uses spawn to run
@@ -89,7 +90,7 @@ func (s *watchedStore) record(start time.Time, err error) {
 	}
 	s.mu.Lock()
 	switch {
-	case !unanswered(err):
+	case !unanswered(err), s.retired:
 		s.answered, s.silent = time.Now(), time.Time{}
 	case !s.silent.IsZero():
 	case s.answered.After(start):
@@ -103,6 +104,13 @@ func (s *watchedStore) record(start time.Time, err error) {
 	if probe {
 		s.spawn(s.probe)
 	}
+}
+
+// retire makes the bucket count as reachable for good. The share may have left it because its region is lost.
+func (s *watchedStore) retire() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.retired, s.silent = true, time.Time{}
 }
 
 // check asks the bucket for its time once, which needs no permission.

@@ -44,6 +44,7 @@ type Client struct {
 	grace time.Duration // see FinishChanges
 
 	incarnation atomic.Uint32 // of the last login
+	seen        seenIncarnation
 	subscribed  atomic.Pointer[controlpb.MetricsSubscriptions]
 	unreadCA    atomic.Bool // the last call of Config.Authorities failed
 	unenforced  atomic.Bool // see SawUnenforced
@@ -100,7 +101,7 @@ func (c *Client) dial(n node, certificate func() *tls.Certificate) (*grpc.Client
 	if n.proxy != nil {
 		route = grpc.WithContextDialer(n.proxy.Dial)
 	}
-	options := slices.Concat(c.config.dialOptions(transport), n.authority(), []grpc.DialOption{route}, c.extra)
+	options := slices.Concat(c.config.dialOptions(transport), n.authority(), []grpc.DialOption{route, grpc.WithPerRPCCredentials(&c.seen)}, c.extra)
 	conn, err := grpc.NewClient("passthrough:///"+cmp.Or(n.through, n.addr), options...)
 	if err != nil {
 		return nil, fmt.Errorf("prepare connection to control plane %s: %w", n.addr, err)

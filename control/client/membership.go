@@ -215,6 +215,7 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 		case err != nil:
 			m.log.Warn("heartbeat failed; the session stays active until the control plane ends it", "session", g.Session, "error", err)
 		default:
+			beat.Incarnation = g.Incarnation
 			m.notifyChanges(last, beat, first)
 			m.news.arrived()
 			last, first = beat, false

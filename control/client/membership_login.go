@@ -44,6 +44,7 @@ type Grant struct {
 // Beat is the answer to a heartbeat.
 type Beat struct {
 	Ended         bool
+	Incarnation   uint32 // of the session. Only a Membership sets it
 	Seeds         []string
 	Shares        []Share // current shares
 	Quota         Quota
@@ -104,6 +105,7 @@ func (c *Client) Login(ctx context.Context, r LoginRequest) (Grant, error) {
 		return Grant{}, errors.Join(refusal, c.EndSession(ctx, g.Session))
 	}
 	c.learnNodes(got.GetControlNodes())
+	c.seen.note(g.ClusterID, g.Incarnation)
 	c.incarnation.Store(g.Incarnation) // first, so that no answer to the new session is mistaken for one of the old incarnation
 	c.session.Store(g.Session)
 	return g, nil

@@ -28,6 +28,9 @@ const RelayRequest = "\x01isthmus-relay\n"
 // CallHeader is gRPC metadata of calls that change something. It carries a CallId.
 const CallHeader = "isthmus-call-bin"
 
+// IncarnationHeader is gRPC metadata of an agent's calls: the id of its cluster, a slash, and the incarnation of its last login.
+const IncarnationHeader = "isthmus-incarnation"
+
 // FeatureLevel is the level that agents of this version announce when they log in: which locations they can read, and which
 // rules they apply. Package control describes the levels.
 const FeatureLevel = 6

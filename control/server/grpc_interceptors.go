@@ -25,7 +25,7 @@ func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServer
 		s.relays.note(ctx, who.Group)
 		s.tellOfPair(ctx, who)
 	}
-	if err = cmp.Or(err, s.checkServed(info.FullMethod)); err == nil {
+	if err = cmp.Or(s.checkIncarnation(ctx), err, s.checkServed(info.FullMethod)); err == nil {
 		answer, err = s.executeOnce(ctx, func(ctx context.Context) (any, error) {
 			return s.recoverPanic(method, func() (any, error) { return handle(ctx, request) })
 		})
@@ -62,7 +62,7 @@ func (s *service) streaming(server any, stream grpc.ServerStream, info *grpc.Str
 	if who, unknown := s.callerOf(stream.Context()); unknown == nil && limited(who) {
 		stream, err = queuedStream{stream, fair.With(stream.Context(), queueOf(who))}, s.countCall(who)
 	}
-	if err = cmp.Or(err, s.checkServed(info.FullMethod)); err == nil {
+	if err = cmp.Or(s.checkIncarnation(stream.Context()), err, s.checkServed(info.FullMethod)); err == nil {
 		_, err = s.recoverPanic(method, func() (any, error) { return nil, handle(server, stream) })
 	}
 	if err == nil {
