@@ -18,6 +18,9 @@ func (s *State) pastGap(partition string, o CommittedOffset) CommittedOffset {
 		// The gap may have a later leader epoch than the last record. With the record's epoch, Java's consumer would see a truncation.
 		o.Offset, o.LeaderEpoch = topic.Offset(at.GetResumed()), mirroring.NoEpoch
 	}
+	if end, inGap := s.endOfPairGap(partition, int64(o.Offset)); inGap {
+		o.Offset, o.LeaderEpoch = topic.Offset(end), mirroring.NoEpoch
+	}
 	return o
 }
 

@@ -42,6 +42,8 @@ type Origin struct {
 	Copied bool
 	// Later are the changes in the audit's archive that the state lacks, sorted by number.
 	Later []*controlpb.AuditEvent
+	// FailoverAt is the time of day of a failover to a standby's copy, in Unix milliseconds. It is 0 for any other restore.
+	FailoverAt int64
 }
 
 // Complete reports whether a restored state is known to have everything that was acknowledged (I22).
@@ -56,7 +58,8 @@ func (v *versions) mixesLeaders(rules uint32) bool {
 }
 
 // BeginIncarnation starts a new incarnation from a restored state. It ends all sessions and tasks, and gives all groups new gossip keys from
-// newKey. Unless the state is complete, it also aborts all transactions, and suspends all groups and people.
+// newKey. Unless the state is complete, it also aborts all transactions, and suspends all groups and people. A failover suspends
+// only partners, and ends each partition with a gap.
 func (s *State) BeginIncarnation(incarnation uint32, from Origin, newKey func() []byte) {
 	complete, undone := s.Complete(from), s.Undoes(from.Later)
 	defer s.noteResumed(s.limits.Meta.Incarnation)
@@ -88,6 +91,11 @@ func (s *State) BeginIncarnation(incarnation uint32, from Origin, newKey func() 
 		s.producers.list.Mut(slot).lost = true
 	}
 	s.resetProcesses()
+	if from.FailoverAt != 0 {
+		s.access.SuspendPartners(undone, s.copyingGroups())
+		s.skipLostOffsets(from.FailoverAt)
+		return
+	}
 	s.access.Suspend(undone)
 }
 

@@ -31,11 +31,44 @@ func (t *suspensionTable) has(group string) bool { return hasName(t.pb.GetGroups
 
 // Suspend makes all people wait, and every group that has a way into the cluster. undone are the known changes that the state lacks.
 func (s *State) Suspend(undone []*controlpb.UndoneChange) {
+	groups, people := s.waysIn()
+	s.suspend(groups, people, undone)
+}
+
+// SuspendPartners is Suspend for a failover. It spares people, and the cluster's own groups unless an undone change concerns them. Those are
+// the groups that work for the owner, by maintaining shares or as one of the copiers of mirrors, and the other groups of their cloud accounts.
+// A group that was invited is never among them.
+func (s *State) SuspendPartners(undone []*controlpb.UndoneChange, copiers []string) {
+	groups, _ := s.waysIn()
+	works, accounts := map[string]bool{}, s.GroupAccounts()
+	for _, group := range copiers {
+		works[group] = true
+	}
+	for _, g := range base.Each(&s.config.grants, "") {
+		if g.pb.GetAccess() == controlpb.RoleJobs || g.pb.GetShare() == controlpb.AllShares {
+			works[g.pb.GetGroup()] = true
+		}
+	}
+	outside := func(group string) bool { return s.IsInvited(group) || s.isInvited(group) || s.Guest(group) != nil }
+	var home []*controlpb.CloudAccount
+	for group := range works {
+		if accounts[group] != nil && !outside(group) {
+			home = append(home, accounts[group])
+		}
+	}
+	maps.DeleteFunc(groups, func(group string, _ bool) bool {
+		atHome := accounts[group] != nil && slices.ContainsFunc(home, func(a *controlpb.CloudAccount) bool { return sameAccount(a, accounts[group]) })
+		concerned := slices.ContainsFunc(undone, func(u *controlpb.UndoneChange) bool { return u.GetGroup() == group })
+		return (works[group] || atHome || s.config.open()) && !outside(group) && !concerned
+	})
+	s.suspend(groups, false, undone)
+}
+
+func (s *State) suspend(groups map[string]bool, people bool, undone []*controlpb.UndoneChange) {
 	next := &controlpb.Suspension{Since: s.clock.StateTime}
 	if earlier := s.suspension.pb; earlier != nil {
 		next = proto.CloneOf(earlier)
 	}
-	groups, people := s.waysIn()
 	for _, group := range next.GetGroups() {
 		groups[group] = true
 	}

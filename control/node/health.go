@@ -5,12 +5,21 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/obs"
 )
 
+var errAtCopy = errors.New(raft.WaitsAtCopy)
+
 // serveHTTP opens the configured addresses for health, metrics and profiles.
 func (n *Node) serveHTTP(config Config, registry *prometheus.Registry) error {
-	started := obs.Latch(n.started)
+	latched := obs.Latch(n.started)
+	started := func() error {
+		if err := latched(); !errors.Is(err, errAtCopy) { // there a node waits for years, and must not be replaced for that
+			return err
+		}
+		return nil
+	}
 	for _, routes := range []struct {
 		address string
 		serve   func(address string) (*obs.Server, error)
@@ -57,6 +66,9 @@ func (n *Node) ready() error {
 
 // started returns why a deployment must not count on this node yet.
 func (n *Node) started() error {
+	if what := n.waiting.Load(); what != nil && *what == raft.WaitsAtCopy && n.Server() == nil {
+		return errAtCopy
+	}
 	if err := n.ready(); err != nil {
 		return err
 	}

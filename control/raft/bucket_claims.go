@@ -21,6 +21,8 @@ var (
 	ErrSwitching = errors.New("no bucket is active")
 	// ErrOtherCluster means that a bucket belongs to another cluster.
 	ErrOtherCluster = errors.New("the bucket belongs to another cluster")
+
+	errNoOriginal = errors.New("one bucket has a standby's copy, but the other lacks its original")
 )
 
 // Claimed is what the claims in a bucket say. It is the zero value if the bucket has no cluster.
@@ -138,8 +140,7 @@ func latest(a, b Claimed) (int, error) {
 	case a.ClusterID != b.ClusterID && a.ClusterID != "" && b.ClusterID != "":
 		return 0, fmt.Errorf("%w: the cluster in %s has id %s, and that in %s has id %s", ErrOtherCluster, a.name, a.ClusterID, b.name, b.ClusterID)
 	case max(a.Copied, b.Copied) > max(a.Begun, b.Begun), a.ClusterID == "" && b.Copy, b.ClusterID == "" && a.Copy:
-		return 0, fmt.Errorf("one of %s and %s has a standby's copy, but the other lacks its original: check the URLs. If that bucket has lost the cluster, "+
-			"run isthmus standby failover", a.name, b.name)
+		return 0, fmt.Errorf("%w: check the URLs %s and %s. If the active bucket has lost the cluster, run isthmus standby failover", errNoOriginal, a.name, b.name)
 	case a.continues(b):
 		return 0, nil
 	case b.continues(a):

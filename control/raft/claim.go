@@ -113,7 +113,10 @@ func (c *claim) check(ctx context.Context) error {
 	var found clusterObject
 	err := c.read(ctx, c.key, &found)
 	if own := incarnationKey(c.identity.Cluster, c.identity.Incarnation); err == nil && found.ClusterID == c.identity.ClusterID && found.Incarnation < c.identity.Incarnation {
-		if err = c.read(ctx, own, &found); errors.Is(err, objstore.ErrNotFound) {
+		var later clusterObject
+		if err = c.read(ctx, own, &later); err == nil {
+			found = later
+		} else if errors.Is(err, objstore.ErrNotFound) {
 			err = nil // compare explains what is there
 		}
 	}

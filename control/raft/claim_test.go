@@ -184,8 +184,8 @@ func TestElectionWaitsForTheBucket(t *testing.T) {
 	opened := make(chan struct{})
 	b.deps.Store = &hooked{Claims: b.store, put: func(_ string, put func() error) error { return put() }, head: func() error {
 		switch looked.Add(1) {
-		case 1: // by Open
-		case 2, 3:
+		case 1, 2: // by Open
+		case 3, 4:
 			<-opened
 			waits.Store(n.Ready().Error())
 		default:

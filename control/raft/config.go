@@ -47,6 +47,8 @@ type Config struct {
 	JournalSync bool
 	// Diskless makes the journal the only log; see OpenDiskless. Dir may then be empty.
 	Diskless bool
+	// Standby makes a node wait at an empty bucket as at a standby's copy, instead of founding a cluster there.
+	Standby bool
 	// LogTable names the table in which a diskless leader keeps the end of its log. It may be empty.
 	LogTable string
 	// ClockJump is how far the wall clock may be ahead of the state time at an election without confirmation.

@@ -138,7 +138,7 @@ func (d *Diskless) run(ctx context.Context) {
 		case errors.Is(err, journal.ErrReplaced):
 			n.log.Warn("another control node has taken over; this one is a standby")
 		case errors.Is(err, journal.ErrClosed):
-			n.Fail(fmt.Errorf("%w: %w; start this node again to follow the restored cluster", ErrSuperseded, err))
+			n.Fail(d.explainClosed(ctx, err))
 		case errors.Is(err, journal.ErrDamaged):
 			n.Fail(fmt.Errorf("%w; bring the object back from a version or a copy, or restore what is left (isthmus control restore --diskless) or a backup", err))
 		case errors.As(err, new(*objstore.Error)):
@@ -149,6 +149,19 @@ func (d *Diskless) run(ctx context.Context) {
 			n.Fail(err)
 		}
 	}
+}
+
+// explainClosed says whether a restore or the other bucket of a pair has closed the journal. Both claim the next incarnation first.
+func (d *Diskless) explainClosed(ctx context.Context, closed error) error {
+	n := d.node
+	var next clusterObject
+	err := n.claim.retry(ctx, func(ctx context.Context) error {
+		return n.claim.read(ctx, incarnationKey(n.identity.Cluster, n.identity.Incarnation+1), &next)
+	})
+	if err == nil && next.Copy {
+		return ErrMoved
+	}
+	return fmt.Errorf("%w: %w; start this node again to follow the restored cluster", ErrSuperseded, closed)
 }
 
 // begin replaces the state with a snapshot of the journal, or with an empty state.

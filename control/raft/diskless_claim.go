@@ -86,6 +86,9 @@ func (d *Diskless) findCluster(ctx context.Context) (sealed []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if found.Copy {
+		return nil, notYet(WaitsAtCopy)
+	}
 	if !found.Diskless {
 		return nil, notYet(fmt.Sprintf("waiting, because cluster %s keeps its log in a data directory: stop its control nodes, and move it with isthmus control restore --diskless", n.deps.Cluster))
 	}
@@ -149,7 +152,12 @@ func (d *Diskless) noteServed(ctx context.Context) error {
 // newestClaim returns the claim of the newest incarnation. If the prefix is free, it claims it for a new cluster.
 func (d *Diskless) newestClaim(ctx context.Context) (found clusterObject, err error) {
 	n, c := d.node, d.node.claim
-	if err = c.read(ctx, c.key, &found); mayBeFree(err) {
+	if err = c.read(ctx, c.key, &found); mayBeFree(err) && n.config.Standby {
+		if errors.Is(err, objstore.ErrNotFound) {
+			err = notYet(WaitsAtCopy)
+		}
+		return found, err
+	} else if mayBeFree(err) {
 		var id [16]byte
 		_, _ = rand.Read(id[:]) // never fails: crypto/rand ends the process instead
 		own := clusterObject{
@@ -181,7 +189,7 @@ func (d *Diskless) createKeys(ctx context.Context) ([]byte, error) {
 	turn, err := d.journal.NewestTurn(ctx, journal.Turn{})
 	switch {
 	case errors.Is(err, journal.ErrClosed), err == nil && turn.Number == 0 && id.Incarnation > 1:
-		return nil, notYet(fmt.Sprintf("waiting for isthmus control restore to finish incarnation %d; if it has failed, run it again", id.Incarnation))
+		return nil, notYet(fmt.Sprintf("waiting for isthmus control restore, or standby switch or failover, to finish incarnation %d; if it has failed, run it again", id.Incarnation))
 	case err != nil:
 		return nil, err
 	case turn.Number == 0:

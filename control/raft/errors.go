@@ -1,6 +1,9 @@
 package raft
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 var (
 	// ErrNotLeader means that nothing was done. Ask the leader, or try again when there is one.
@@ -25,6 +28,8 @@ var (
 	// ErrSuperseded means that the bucket prefix belongs to another cluster or to a later incarnation, or that
 	// another copy of the data directory has led since (I12).
 	ErrSuperseded = errors.New("this node may not lead the bucket prefix")
+	// ErrMoved means that the cluster now runs at the other bucket of its pair. A diskless node that starts again waits for its return.
+	ErrMoved = fmt.Errorf("%w: the cluster has moved to the other bucket of its pair", ErrSuperseded)
 	// ErrStoreUnfit means that the bucket lacks a feature, so two control planes could lead with the same prefix
 	// (I12).
 	ErrStoreUnfit = errors.New("the bucket cannot keep a second control plane out")

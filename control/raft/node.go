@@ -162,7 +162,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		named[p.ID] = p.Address
 	}
 	n.places = quorum.NewPlaces(named)
-	if n.dir, err = openDir(n.config.Dir); err != nil {
+	if n.dir, err = n.openDirUnlessAtCopy(ctx); err != nil {
 		return err
 	}
 	id, err := n.dir.identity(n.deps.Cluster, n.config.NodeID)

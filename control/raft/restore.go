@@ -15,11 +15,11 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/control/logtable"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/objstore"
-	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
@@ -47,6 +47,9 @@ type RestoreOptions struct {
 	OpenTable logtable.Opener
 	// WithoutTable restores what the bucket has if that table is no help. Otherwise the error wraps a *journal.TableError.
 	WithoutTable bool
+	// OtherBucket opens the second bucket of a state that has a pair, so that Restore doesn't split the pair. If it is nil, Restore does
+	// without that bucket.
+	OtherBucket func(context.Context, *controlpb.Pair) (Bucket, error)
 	// Pause is the longest that an old leader takes to notice that it must no longer lead. The default suits the
 	// default of Config.TurnLook.
 	Pause  time.Duration
@@ -61,6 +64,10 @@ type Restored struct {
 	Identity Identity
 	// From is the incarnation that is continued.
 	From uint32
+	// Crossed means that From has run at the other bucket of a pair. Switch and FailOver then swap the buckets in State.
+	Crossed bool
+	// Index is that of the last entry in the state.
+	Index uint64
 	// Taken is the time of the last command in the state.
 	Taken time.Time
 	// Missing is the length of the period before the old leader stopped in which acknowledged writes may be lost. It is 0 if
@@ -81,9 +88,12 @@ type Restored struct {
 
 	options RestoreOptions
 	dir     *dataDir
+	ownsDir bool // it was empty
 	machine *machine
 	claim   *claim
 	gone    uint32 // a later incarnation whose objects were all deleted, or 0
+	left    uint32 // a later incarnation that a switch has claimed for the other bucket, or 0
+	exceeds uint32 // the newest incarnation that the other bucket has claimed
 }
 
 // Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. It changes nothing until it has read the state.
@@ -96,24 +106,11 @@ type Restored struct {
 // check may refuse the restore before it changes the bucket. It may read State, Secrets and the cluster's id, and may be nil. The caller
 // must call Save or Close.
 func Restore(ctx context.Context, o RestoreOptions, check func(context.Context, *Restored) error) (_ *Restored, err error) {
-	if o.Pause == 0 {
-		o.Pause = 2 * Default().TurnLook
-	}
-	r := &Restored{options: o}
-	if o.Diskless {
-		r.options.Dir = "the bucket"
-	} else if r.dir, err = openDir(o.Dir); err != nil {
+	r, err := newRestored(o)
+	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, r.Close())
-		}
-	}()
-	if err := r.checkEmpty(); err != nil {
-		return nil, err
-	}
-	r.claim = &claim{store: o.Store, bucket: o.Bucket, dir: o.Dir, log: o.Logger}
+	defer r.closeAfter(&err)
 	var about *journal.About
 	if o.Backup != nil {
 		if about, err = journal.ReadFile(o.Backup); err != nil {
@@ -129,6 +126,9 @@ func Restore(ctx context.Context, o RestoreOptions, check func(context.Context, 
 		takeover, err = r.readJournal(ctx, first, last)
 	} else if err = r.checkBackup(ctx, about, first, last); err == nil { // first, so that memory holds one state at a time
 		err = r.readBackup(about)
+	}
+	if err == nil {
+		err = r.checkPair(ctx)
 	}
 	if err == nil && check != nil {
 		err = check(ctx, r)
@@ -149,6 +149,31 @@ func Restore(ctx context.Context, o RestoreOptions, check func(context.Context, 
 	}
 	r.Origin.Later = r.eventsOfArchive(ctx)
 	return r, nil
+}
+
+// newRestored locks the new data directory.
+func newRestored(o RestoreOptions) (_ *Restored, err error) {
+	if o.Pause == 0 {
+		o.Pause = 2 * Default().TurnLook
+	}
+	r := &Restored{options: o, claim: &claim{store: o.Store, bucket: o.Bucket, dir: o.Dir, log: o.Logger}}
+	if o.Diskless {
+		r.options.Dir = "the bucket"
+	} else if r.dir, err = openDir(o.Dir); err != nil {
+		return nil, err
+	}
+	defer r.closeAfter(&err)
+	if err := r.checkEmpty(); err != nil {
+		return nil, err
+	}
+	r.ownsDir = true
+	return r, nil
+}
+
+func (r *Restored) closeAfter(err *error) {
+	if *err != nil {
+		*err = errors.Join(*err, r.Close())
+	}
 }
 
 func (r *Restored) checkEmpty() error {
@@ -239,9 +264,9 @@ func (r *Restored) journal(incarnation uint32) journal.Place {
 // of the bucket may lack. Claims have no gaps.
 func (r *Restored) claimAfter(ctx context.Context, last uint32) error {
 	if last == 0 { // a backup in a new bucket
-		return r.claimNext(ctx, firstClaimKey(r.options.Cluster), r.From+1)
+		return r.claimNext(ctx, firstClaimKey(r.options.Cluster), max(r.From, r.exceeds)+1)
 	}
-	for next := last + 1; next <= max(last, r.From, r.gone)+1; next++ {
+	for next := last + 1; next <= max(last, r.From, r.gone, r.exceeds)+1; next++ {
 		if err := r.claimNext(ctx, incarnationKey(r.options.Cluster, next), next); err != nil {
 			return err
 		}
@@ -277,11 +302,7 @@ func (r *Restored) fenceAll(ctx context.Context, first, last uint32) error {
 // fence takes the next turn of an incarnation, so that no node can lead in it again.
 func (r *Restored) fence(ctx context.Context, incarnation uint32) error {
 	o := turnObject{ClusterID: r.Identity.ClusterID, Node: r.options.NodeID, Dir: r.options.Dir, Restored: r.Identity.Incarnation}
-	return r.claim.retry(ctx, func(ctx context.Context) error { return r.bucket().takeNextTurn(ctx, incarnation, o) })
-}
-
-func (r *Restored) bucket() Bucket {
-	return Bucket{Store: r.options.Store, Name: r.options.Bucket, Cluster: r.options.Cluster, Sched: sched.Machine()}
+	return r.claim.retry(ctx, func(ctx context.Context) error { return r.options.target().takeNextTurn(ctx, incarnation, o) })
 }
 
 // readJournal rebuilds the state from what the newest journal has so far.
@@ -319,7 +340,7 @@ func (r *Restored) readJournal(ctx context.Context, first, last uint32) (_ *jour
 func (r *Restored) successor(ctx context.Context, last uint32) (uint32, error) {
 	var turn turnObject
 	err := r.claim.retry(ctx, func(ctx context.Context) (err error) {
-		turn, err = r.bucket().readLastTurn(ctx, last)
+		turn, err = r.options.target().readLastTurn(ctx, last)
 		return err
 	})
 	if errors.Is(err, errUnexpectedContent) { // the restore needs nothing else of it
@@ -331,6 +352,9 @@ func (r *Restored) successor(ctx context.Context, last uint32) (uint32, error) {
 
 // gapAfter returns the gap at which reading has ended, or nil. A journal that is whole may have been continued by one that is gone.
 func (r *Restored) gapAfter(t *journal.Takeover) *journal.Gap {
+	if t.Gap == nil && r.left != 0 {
+		return r.leftGap(t.Last())
+	}
 	if t.Gap != nil || r.gone == 0 {
 		return t.Gap
 	}
@@ -381,7 +405,7 @@ func (r *Restored) began(about *journal.About) {
 }
 
 func (r *Restored) finishReading() {
-	r.State = r.machine.state
+	r.State, r.Index = r.machine.state, r.machine.index.Load()
 	r.Taken = time.UnixMilli(r.State.Time()).UTC()
 }
 
@@ -446,7 +470,7 @@ func (r *Restored) writeDir(index, term uint64) error {
 	return errors.Join(log.SetUint64([]byte("CurrentTerm"), term), log.Close())
 }
 
-// Close releases the data directory without writing to it. After Save it does nothing.
+// Close releases the data directory, and removes what a failed restore has written there. After Save it does nothing.
 func (r *Restored) Close() error {
 	if r.dir == nil {
 		return nil
@@ -456,5 +480,15 @@ func (r *Restored) Close() error {
 	if _, err := os.Stat(filepath.Join(dir.path, "node.json")); err == nil {
 		return dir.Close()
 	}
-	return errors.Join(os.Remove(filepath.Join(dir.path, "lock")), dir.Close())
+	var faults []error
+	if r.ownsDir {
+		files, err := os.ReadDir(dir.path)
+		faults = append(faults, err)
+		for _, f := range files {
+			if f.Name() != "lock" {
+				faults = append(faults, os.RemoveAll(filepath.Join(dir.path, f.Name())))
+			}
+		}
+	}
+	return errors.Join(append(faults, os.Remove(filepath.Join(dir.path, "lock")), dir.Close())...)
 }

@@ -18,8 +18,11 @@ const (
 	Silence = 30 * time.Second
 )
 
-// In milliseconds: the time over which a partition's rate is measured, and the usual and the least time between two noted ends.
-const rateWindow, endEvery, firstEndAfter = 10 * 60_000, 60_000, 2000
+// RateWindow is the time over which a partition's rate is measured, in milliseconds.
+const RateWindow = 10 * 60_000
+
+// In milliseconds: the usual and the least time between two noted ends.
+const endEvery, firstEndAfter = 60_000, 2000
 
 // LastEnd returns the latest noted end of a partition's source, and when it was read. That time is 0 if there is none.
 func LastEnd(p *mirrorpb.Position) (end, at int64) {
@@ -41,7 +44,7 @@ func EndIsDue(p *mirrorpb.Position, end, seen, now int64) bool {
 	case end != last: // sooner at first, or a young mirror would have no rate
 		return since >= min(max(at-p.GetSourceTimes()[0], firstEndAfter), endEvery)
 	default: // the rate has fallen to zero
-		return since >= rateWindow && end != p.GetSourceEnds()[0]
+		return since >= RateWindow && end != p.GetSourceEnds()[0]
 	}
 }
 
@@ -56,7 +59,7 @@ func NoteEnd(p *mirrorpb.Position, end, seen int64) {
 		ends, times = ends[:n], times[:n]
 	}
 	ends, times = append(ends, end), append(times, seen)
-	for len(times) > 2 && seen-times[1] >= rateWindow {
+	for len(times) > 2 && seen-times[1] >= RateWindow {
 		ends, times = ends[1:], times[1:]
 	}
 	p.SourceEnds, p.SourceTimes = ends, times
@@ -73,7 +76,7 @@ func KnownEnd(p *mirrorpb.Position) int64 {
 func ResumeAt(p *mirrorpb.Position, now int64) int64 {
 	var estimate float64
 	if end, at := LastEnd(p); len(p.GetSourceEnds()) > 1 {
-		rate := float64(end-p.GetSourceEnds()[0]) / float64(min(at-p.GetSourceTimes()[0], rateWindow))
+		rate := float64(end-p.GetSourceEnds()[0]) / float64(min(at-p.GetSourceTimes()[0], RateWindow))
 		estimate = min(2*rate*float64(max(now-at, 0)), MaxSkip/2)
 	}
 	return KnownEnd(p) + int64(max(estimate, MinSkip))
