@@ -233,6 +233,9 @@ func (x *Receipts) beyond(e *controlpb.Erasure) []string {
 		all = append(all, "objects from before the cluster's restore that its index doesn't know, because sweeps spare them")
 	}
 	for _, t := range e.GetRequest().GetTopics() {
+		if name, some := s.lateTopicBeyond(e, t); some {
+			all = append(all, fmt.Sprintf("topic %s, which has the late records of %s: erase there too", name, t.GetName()))
+		}
 		if m := s.mirrors.of(topic.ID(t.GetTopicId())); fromKafka(m) {
 			all = append(all, fmt.Sprintf("the source of mirror %s at Kafka, and other mirrors of that source", t.GetName()))
 		}

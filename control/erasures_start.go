@@ -138,7 +138,7 @@ func (s *State) roomForErasure(needed base.Counts) base.Status {
 
 // stillNeeded reports whether an erasure runs, or may have to run again: a mirror that copies again gets back what Kafka still has.
 func (s *State) stillNeeded(e *controlpb.Erasure) bool {
-	return e.GetEnded() == 0 || slices.ContainsFunc(e.GetRequest().GetTopics(), func(t *controlpb.ErasedTopic) bool {
+	return e.GetEnded() == 0 || s.awaitsStandby(e) || slices.ContainsFunc(e.GetRequest().GetTopics(), func(t *controlpb.ErasedTopic) bool {
 		id := topic.ID(t.GetTopicId())
 		if s.mirrors.of(id).GetState() != following {
 			return false
@@ -236,6 +236,7 @@ func (s *State) expireErasure(d base.Timer) (work int) {
 func (eb *erasureBook) setEnd(e *controlpb.Erasure, ended, forget int64) {
 	eb.put(&controlpb.Erasure{
 		Number: e.GetNumber(), Request: e.GetRequest(), Identity: e.GetIdentity(), Created: e.GetCreated(), Records: e.GetRecords(), Ended: ended, Forget: forget,
+		LateRecords: e.GetLateRecords(),
 	})
 }
 

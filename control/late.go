@@ -20,7 +20,7 @@ import (
 // lateTable holds immutable messages.
 type lateTable struct {
 	forks      cow.Map[string, *controlpb.Fork]          // by forkKey
-	watched    cow.Map[string, *mirrorpb.FollowedSource] // what a failover has stopped following, by followedKey
+	watched    cow.Map[string, *mirrorpb.FollowedSource] // what a promotion has stopped following, by followedKey
 	recoveries cow.Map[string, *controlpb.Recovery]      // by originKey
 
 	byTarget map[topic.ID][]string // derived: the sorted keys of the recoveries that append to a topic

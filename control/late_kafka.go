@@ -51,7 +51,7 @@ func (s *State) followedFor(m *mirrorpb.Mirror) *mirrorpb.FollowedSource {
 	return s.followedBy(m.GetSettings().GetGroup(), m.GetSource().GetKafka())
 }
 
-// watchPatterns keeps the patterns that the failover of a source's last mirror has ended. The topics that match them are late, too.
+// watchPatterns keeps the patterns that the promotion of a source's last mirror has ended. The topics that match them are late, too.
 func (s *State) watchPatterns(was *mirrorpb.FollowedSource, last *mirrorpb.Mirror) {
 	if s.rules >= base.LateRules && len(was.GetPatterns()) > 0 && s.followedFor(last) == nil {
 		s.late.watched.Set(followedKey(was.GetGroup(), was.GetKafka()), &mirrorpb.FollowedSource{
@@ -174,7 +174,7 @@ func (s *State) hasMirrorOf(group string, source []byte) bool {
 }
 
 // LateWithoutMirror returns the topics at a watched source that have records, match a pattern, and have never had a mirror. fault says
-// why there may be more.
+// why there may be more, also among those with mirrors.
 func (s *State) LateWithoutMirror(group, kafka string, seen *mirrorpb.Answer, visited func(int)) (all []*controlpb.LateTopic, fault string) {
 	f, watched := s.late.watchedAt(group, kafka), s.anyWatched(group, kafka)
 	if seen == nil || watched == nil {
@@ -191,11 +191,12 @@ func (s *State) LateWithoutMirror(group, kafka string, seen *mirrorpb.Answer, vi
 	}
 	for _, there := range seen.GetTopics() {
 		name, p := there.GetName(), mirroring.PatternOf(f, there.GetName())
-		if visited(10 + len(there.GetPartitions())); p == nil || mirrored["/"+name] || mirrored[string(there.GetId())] || topic.CheckName(name) != nil {
-			continue
+		visited(10 + len(there.GetPartitions()))
+		// A deleted source has nothing left to recover.
+		if why := there.GetFault(); why != "" && (p != nil || mirrored["/"+name]) && why != mirroring.Absence(kafka, "topic "+name) {
+			fault = fmt.Sprintf("topic %.250s: %s", name, shortReason(why))
 		}
-		if there.GetFault() != "" {
-			fault = fmt.Sprintf("topic %s: %s", name, shortReason(there.GetFault()))
+		if p == nil || mirrored["/"+name] || mirrored[string(there.GetId())] || topic.CheckName(name) != nil {
 			continue
 		}
 		late := &controlpb.LateTopic{

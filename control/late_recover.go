@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -73,9 +74,10 @@ func (s *State) targetOf(late *controlpb.LateTopic) (to lateTarget, why base.Sta
 	}
 	for _, name := range slices.Compact([]string{to.home, to.name}) {
 		if t, exists := s.topics.byName.Get(name); exists {
-			why, to.erasures = cmp.Or(why, s.checkLateTopic(t, to)), append(to.erasures, s.erasuresSince(t.topic.ID, since)...)
+			why = cmp.Or(why, s.checkLateTopic(t, to))
 		}
 	}
+	to.erasures = s.erasuresSince(since, late.GetOrigin(), to)
 	switch deleted := s.topicWithID(late.GetOrigin().GetTopicId()); {
 	case why.Code != 0:
 	case !s.HasShare(to.share):
@@ -100,7 +102,7 @@ func (s *State) checkLateTopic(t *topicEntry, to lateTarget) base.Status {
 	return base.Status{}
 }
 
-// checkLateReaders keeps a grant for a prefix from giving a group the records of a topic that it may not read.
+// checkLateReaders keeps a grant or an ACL from giving anybody the records of a topic that they may not read.
 func (s *State) checkLateReaders(to lateTarget) base.Status {
 	if to.name == to.home {
 		return base.Status{}
@@ -109,21 +111,59 @@ func (s *State) checkLateReaders(to lateTarget) base.Status {
 	addReaders := s.access.Readers(math.MaxInt, unpaced)
 	addReaders(home)
 	addReaders(target)
-	for _, group := range base.Sorted(target.GetReaders()) {
-		if !slices.Contains(home.GetReaders(), group) {
+	granted := func(x *mirrorpb.Status) []string { // the bucket is the same for both topics
+		return base.Those(x.GetReaders(), func(group string) bool { return !slices.Contains(x.GetBucketReaders(), group) })
+	}
+	ofHome := granted(home)
+	for _, group := range granted(target) {
+		if !slices.Contains(ofHome, group) {
 			return base.Refuse(kafka.PolicyViolation, "group %s could read %s, and may not read %s: narrow its grant", group, to.name, to.home)
+		}
+		if principal := readsOnlyTarget(&s.ClientRules(group).Policy, to); principal != "" {
+			return base.Refuse(kafka.PolicyViolation, "%s of group %s could read %s, and may not read %s: deny that with an ACL", principal, group, to.name, to.home)
 		}
 	}
 	return base.Status{}
 }
 
-func (s *State) erasuresSince(id topic.ID, since int64) (all []*controlpb.Erasure) {
-	for _, e := range s.erasuresOf(id) {
-		if e.GetCreated() >= since {
-			all = append(all, e)
+// readsOnlyTarget returns a principal whose ACLs let it read the target of late records but not their own topic, or "".
+func readsOnlyTarget(policy *acl.Policy, to lateTarget) string {
+	if policy.Mode != acl.On {
+		return ""
+	}
+	home, target := acl.OnTopic(to.home), acl.OnTopic(to.name)
+	for _, principal := range policy.Principals() {
+		anywhere := policy.Client(principal, "")
+		for _, host := range slices.Concat([]string{""}, anywhere.Exceptions(acl.Read, home), anywhere.Exceptions(acl.Read, target)) {
+			if c := policy.Client(principal, host); c.Decide(acl.Read, target).Allowed && !c.Decide(acl.Read, home).Allowed {
+				return principal
+			}
 		}
 	}
-	return all
+	return ""
+}
+
+// erasuresSince also goes by names, because a topic may have been created again after its erasure.
+func (s *State) erasuresSince(since int64, o *controlpb.LateOrigin, to lateTarget) []*controlpb.Erasure {
+	concerns := func(t *controlpb.ErasedTopic) bool {
+		id := string(t.GetTopicId())
+		if here := s.topicWithID(t.GetTopicId()); here != nil && (here.Name == to.home || here.Name == to.name) {
+			return true
+		}
+		return t.GetName() == to.home || t.GetName() == to.name || id == string(o.GetTopicId())
+	}
+	return base.Those(s.erasures.byNumber.Values(), func(e *controlpb.Erasure) bool {
+		return e.GetCreated() >= since && slices.ContainsFunc(e.GetRequest().GetTopics(), concerns)
+	})
+}
+
+// lateTopicBeyond returns the topic with the late records of an erased one, unless the erasure has it too.
+func (s *State) lateTopicBeyond(e *controlpb.Erasure, erased *controlpb.ErasedTopic) (name string, some bool) {
+	t, exists := s.topics.byName.Get(erased.GetName() + LateSuffix)
+	if !exists || t.topic.Share != erased.GetShare() || s.erasures.copy(e.GetNumber(), t.topic.ID[:]) != nil {
+		return "", false
+	}
+	return t.topic.Name, true
 }
 
 // CheckLateChange returns why a change would be refused. So the leader can keep it out of the log.

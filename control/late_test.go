@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/offsets"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -115,10 +116,49 @@ func TestLateRecordsReplaceNoNewerValuesAndGetNoNewReaders(t *testing.T) {
 	b.ok(&controlpb.CreateTopicCommand{Name: "carts-late", Id: b.newID(), Share: "acme", Partitions: 1})
 	b.ok(begin)
 	b.equal(registryHost{accessHost{b.State}}.OutsideName(b.topic("carts-late")), "carts")
+	number := b.ok((&erasingBed{mirrorBed: b}).erasing("carts", &controlpb.ErasedPartition{End: 10})).Number
+	b.equal(strings.Contains(fmt.Sprint(b.Receipts(access.Rights{Admin: true}, b.now).Of(number).GetBeyond()), "topic carts-late"), true)
 	b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, &controlpb.Grant{
 		Name: "partner", Group: "partner", Share: "acme", Access: controlpb.RoleFetch, Topic: "carts-", Prefix: true,
 	})})
 	b.refused(begin, "group partner could read carts-late")
+}
+
+func TestACLsGiveLateRecordsNoNewReaders(t *testing.T) {
+	rule := func(name string, permission acl.Permission, host string) acl.ACL {
+		return acl.ACL{Principal: "User:anna", Resource: acl.OnTopic(name), Pattern: acl.Literal, Operation: acl.Read, Permission: permission, Host: host}
+	}
+	all, to := acl.Policy{Mode: acl.On}.With(rule("*", acl.Allow, "*")), lateTarget{home: "users", name: "users-late"}
+	for i, c := range []struct {
+		policy acl.Policy
+		want   string
+	}{
+		{all, ""},
+		{all.With(rule("users", acl.Deny, "*")), "User:anna"},
+		{all.With(rule("users", acl.Deny, "192.0.2.1")), "User:anna"},
+		{all.With(rule("users", acl.Deny, "*"), rule("users-late", acl.Deny, "*")), ""},
+	} {
+		if got := readsOnlyTarget(&c.policy, to); got != c.want {
+			t.Errorf("case %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+func TestAnErasureCountsForATopicThatWasCreatedAgain(t *testing.T) {
+	old := pairedBed(t)
+	today := old.failOver()
+	old.write("orders", 5)
+	today.ok((&erasingBed{mirrorBed: today}).erasing("orders", &controlpb.ErasedPartition{End: 10}))
+	today.ok(&controlpb.DeleteTopicCommand{Id: today.id("orders")})
+	today.ok(&controlpb.CreateTopicCommand{Name: "orders", Id: today.newID(), Share: "default", Partitions: 1})
+	today.refused(announcing(CompareLate(old.State, today.State).Topics[0], today.newProducer()), "could bring back")
+}
+
+func TestAPromotionKeepsThePatternsInSight(t *testing.T) {
+	b := newKafkaBed(t, nil)
+	b.ok(b.pattern("export"))
+	b.ok(b.promotion(nil))
+	b.equal(b.WatchedSources(unpaced)[0].Topics, "[*s carts]")
 }
 
 func TestLateRecordsKeepAnErasureFromBeingDone(t *testing.T) {
@@ -152,6 +192,8 @@ func TestAllTopicsAtAWatchedSourceAreCompared(t *testing.T) {
 	b.equal(compare("kafka", there("carts", "1", 35, 4), there("empties", "2", 0), there("news", "3", 7), there("other", "4", 7)), "news/0:2-7 carts/0:10-35 carts/1:0-4")
 	b.equal(compare("kafka", there("carts", "5", 6)), "carts/0:10-30 carts/0:2-6")
 	b.equal(compare("kafka", &mirrorpb.SourceTopic{Name: "news", Fault: "denied"}), "carts/0:10-30topic news: denied")
+	b.equal(compare("kafka", &mirrorpb.SourceTopic{Name: "carts", Fault: "no leader"}), "carts/0:10-30topic carts: no leader")
+	b.equal(compare("kafka", &mirrorpb.SourceTopic{Name: "carts", Fault: "source prod has no topic carts"}), "carts/0:10-30")
 	b.equal(strings.HasPrefix(compare("another", there("carts", "1", 99)), "carts/0:10-30source prod is another cluster"), true)
 
 	news, _ := b.LateWithoutMirror("export", "prod", &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{there("news", "3", 7)}}, unpaced)
@@ -206,10 +248,10 @@ func (b *mirrorBed) failOver() *mirrorBed {
 
 // transact opens a transaction with five records in orders, and returns a function that ends it.
 func (b *mirrorBed) transact(id string) (producer int64, end func(commit bool)) {
-	producer = b.ok(&controlpb.InitTransactionsCommand{TransactionalId: id, Group: "export", TimeoutMs: 60_000, ProducerId: -1, Epoch: -1}).ProducerID
+	producer = b.ok(&controlpb.InitTransactionsCommand{Id: id, Group: "export", TimeoutMs: 60_000, ProducerId: -1, Epoch: -1}).ProducerID
 	b.equal(b.produce("orders", producer, 0, segment.EpochTransaction), 0)
 	return producer, func(commit bool) {
-		b.ok(&controlpb.EndTransactionCommand{TransactionalId: id, Group: "export", ProducerId: producer, Commit: commit})
+		b.ok(&controlpb.EndTransactionCommand{Id: id, ProducerId: producer, Commit: commit})
 	}
 }
 

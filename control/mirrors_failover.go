@@ -113,9 +113,7 @@ func (c mirrorChange) resume(x lostSource, r *Result) {
 		s.skipTo(t, i, at.GetResumed(), r)
 		behind, skipped = behind+mirroring.KnownEnd(at)-at.GetNext(), skipped+at.GetResumed()-at.GetNext()
 	}
-	followed := s.followedFor(s.mirrors.of(t.topic.ID))
 	m := s.makeWritable(t, true)
-	s.watchPatterns(followed, m)
 	s.schemas.Promote(&t.topic)
 	s.moveOffsetsPastGaps(t.topic.ID)
 	s.recordMirror(c.by, m, "fail over mirror %s of %s: %d offsets were known to be missing, and %d are skipped",

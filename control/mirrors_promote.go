@@ -90,7 +90,9 @@ func (s *State) makeWritable(t *topicEntry, failedOver bool) *mirrorpb.Mirror {
 	m.State, m.Ended, m.FailedOver = promoted, s.clock.StateTime, failedOver
 	s.putMirror(m)
 	s.schedule.Set(watchTimer(m))
+	followed := s.followedFor(m)
 	s.leaveOut(before)
+	s.watchPatterns(followed, m)
 	return m
 }
 

@@ -89,7 +89,7 @@ func (s *service) lateWarnings(st *control.State, r access.Rights, visited func(
 			few.Add(f.Of(finding.Mirror, late.GetName()).Of(finding.Source, w.Kafka).Run("", "recover"))
 		}
 		if fault != "" {
-			few.Add(finding.FollowedSource.Warning("nobody can see whether %s has new topics", w.Kafka).Because(fault).Of(finding.Source, w.Kafka))
+			few.Add(finding.FollowedSource.Warning("nobody can see all late records of %s", w.Kafka).Because(fault).Of(finding.Source, w.Kafka))
 		}
 	}
 	return few.All("topics may have late records", "isthmus recover")

@@ -56,6 +56,9 @@ const Stale = kafka.OffsetOutOfRange
 // NotPromoted is in the message with which a mirror of Kafka refuses a client's records.
 const NotPromoted = "is a mirror of Kafka, and takes records only after isthmus mirror promote"
 
+// Absence is the fault with which an agent says that a source lacks something, such as "topic orders".
+func Absence(kafka, thing string) string { return "source " + kafka + " has no " + thing }
+
 // Configs returns the names of the topic configs that a mirror takes from Kafka.
 func Configs() []string {
 	return []string{

@@ -15,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
@@ -110,7 +111,7 @@ func (c *Cluster) Refusal(code int16, operation, thing string) error {
 	case kafka.TopicAuthorizationFailed, kafka.GroupAuthorizationFailed:
 		return fmt.Errorf("source %s denies access to %s: allow the agent's login the operation %s on it", c.name, thing, operation)
 	case kafka.UnknownTopicOrPartition, kafka.UnknownTopicID:
-		return fmt.Errorf("source %s has no %s", c.name, thing)
+		return errors.New(mirroring.Absence(c.name, thing))
 	}
 	return fmt.Errorf("source %s answers %s for %s", c.name, kerr.TypedErrorForCode(code).Message, thing)
 }

@@ -147,6 +147,9 @@ var rules = map[string][]rule{
 		{"source topic {name}: stop mirror {name}: {rest}", "stopped the mirror {2} of {1}: {3}", ""},
 		{"source topic {name}: delete mirror {name}", "deleted the mirror {2} of {1}", ""},
 		{"part {number} of {number}: {rest}", "continued that change, in part {1} of {2}: {3}", ""},
+		{"recover the late records of topic {name} into {name}", "began to append the late records of {1} to {2}", ""},
+		{"discard the late records of topic {name}", "gave up the late records of {1}", ""},
+		{"discard the late records and changes of incarnation {number}", "gave up what only incarnation {1} had after the failover", ""},
 		{"promote mirror {name} of {word}", "promoted the mirror {1} of {2} to an ordinary topic", ""},
 		{
 			"fail over mirror {name} of {word}: {number} offsets were known to be missing, and {number} are skipped",

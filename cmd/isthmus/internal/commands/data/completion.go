@@ -43,6 +43,7 @@ var Completions = cli.Completions{
 		"produce --partition":          cli.OneOf("auto"),
 		"produce --schema":             cli.OneOf("latest"),
 		"produce --key-schema":         cli.OneOf("latest"),
+		"recover --source":             cli.Freely,
 		"registry":                     cli.Asked(registries),
 		"registry-group":               cli.Asked(cli.AgentGroups),
 		"schema --compatibility":       cli.OneOf(append(schema.Levels(), schemas.DefaultLevel)...),

@@ -38,7 +38,7 @@ type recovering struct {
 func newRecover() *cobra.Command {
 	r := recovering{brokers: brokers.Default()}
 	cmd := &cobra.Command{
-		Use: "recover [TOPIC]...", Short: "List or append the records that only the old cluster has after a failover",
+		Use: "recover [TOPIC]...", Short: "List or append the records that only the old cluster has after a failover", Args: cobra.ArbitraryArgs,
 		Long: `Without a topic, recover lists late records: those that only the old cluster has after a failover or a promotion. For a pair of
 buckets it also lists the changes of access that the failover has undone. It needs admin.
 
