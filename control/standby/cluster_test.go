@@ -3,6 +3,7 @@ package standby
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -74,7 +75,27 @@ func (b *bucket) GetRange(ctx context.Context, key string, position, length int6
 	if err == nil && b.read != nil {
 		b.read(key, body)
 	}
-	return body, err
+	return body, hide(err)
+}
+
+func (b *bucket) Head(ctx context.Context, key string) (objstore.Info, error) {
+	info, err := b.Store.Head(ctx, key)
+	return info, hide(err)
+}
+
+// hide answers as S3 does to a role that may list only a prefix.
+func hide(err error) error {
+	if errors.Is(err, objstore.ErrNotFound) {
+		return objstore.ErrDenied
+	}
+	return err
+}
+
+func (b *bucket) List(ctx context.Context, prefix, after string, limit int) ([]objstore.Info, bool, error) {
+	if err := b.check("list", prefix); err != nil {
+		return nil, false, err
+	}
+	return b.Store.List(ctx, prefix, after, limit)
 }
 
 func (b *bucket) Delete(ctx context.Context, key string) error {

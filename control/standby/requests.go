@@ -2,6 +2,7 @@ package standby
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -17,7 +18,7 @@ const (
 	listPage = 1000
 )
 
-// timed is a store whose requests can't hang, as they would when the link to a region breaks.
+// timed is a store whose requests can't hang, as they would when the link to a region breaks. It also tells a missing object from a denied one.
 type timed struct {
 	objstore.Store
 	sched sched.Sched
@@ -29,17 +30,31 @@ func (t timed) within(ctx context.Context, request func(context.Context) error) 
 	return request(ctx)
 }
 
+// read runs a request for an object. S3 denies that for a missing one, because the process's role may list only the cluster's prefix.
+func (t timed) read(ctx context.Context, key string, request func(context.Context) error) error {
+	if err := t.within(ctx, request); !errors.Is(err, objstore.ErrDenied) {
+		return err
+	}
+	switch page, _, err := t.List(ctx, key, "", 1); { // a key sorts before longer keys that begin with it
+	case err != nil:
+		return fmt.Errorf("the bucket denies access to %s, or lacks it: %w", key, err)
+	case len(page) == 0 || page[0].Key != key:
+		return fmt.Errorf("read %s: %w", key, objstore.ErrNotFound)
+	}
+	return t.within(ctx, request) // it may have been stored in between
+}
+
 func (t timed) PutNew(ctx context.Context, key string, body [][]byte, crc uint32) error {
 	return t.within(ctx, func(ctx context.Context) error { return t.Store.PutNew(ctx, key, body, crc) })
 }
 
 func (t timed) GetRange(ctx context.Context, key string, position, length int64) (body []byte, err error) {
-	err = t.within(ctx, func(ctx context.Context) error { body, err = t.Store.GetRange(ctx, key, position, length); return err })
+	err = t.read(ctx, key, func(ctx context.Context) error { body, err = t.Store.GetRange(ctx, key, position, length); return err })
 	return body, err
 }
 
 func (t timed) Head(ctx context.Context, key string) (info objstore.Info, err error) {
-	err = t.within(ctx, func(ctx context.Context) error { info, err = t.Store.Head(ctx, key); return err })
+	err = t.read(ctx, key, func(ctx context.Context) error { info, err = t.Store.Head(ctx, key); return err })
 	return info, err
 }
 

@@ -85,17 +85,20 @@ type session struct {
 	sweeps       uint64 // how often a sweep became due
 	sweepAfter   uint64 // the index that copied must reach before
 	swept        uint64 // the index at which the last sweep has ended
+	spared       bool   // deletions were left out, so a sweep is due once no share holds them back
+	searched     uint64 // the index at which the first sweep has ended, even with an error
+	trimTo       uint64 // not 0: the index of a snapshot that has replaced parts
 	late         late
 
-	jobsFail bool              // as last logged
-	faults   map[string]fault  // by loop
-	lost     map[string]string // the share of each segment or table that the active bucket lacks something of, by key or prefix
+	jobsFail bool             // as last logged
+	faults   map[string]fault // by loop
+	lost     map[string]loss  // by the key of a segment, or the prefix of a table
 }
 
 func newSession(c *copier, claimed raft.Claimed) *session {
 	s := &session{
 		copier: c, claimed: claimed, group: newGroup(c.Sched), wake: make(chan struct{}, 1), copy: journal.Copy{Place: c.to.Journal(c.meta.Incarnation)},
-		bySegment: map[segment.Object]*job{}, swept: unswept, faults: map[string]fault{}, lost: map[string]string{},
+		bySegment: map[segment.Object]*job{}, swept: unswept, faults: map[string]fault{}, lost: map[string]loss{},
 	}
 	s.follower = &raft.Follower{Bucket: c.from.Bucket, ClusterID: c.meta.ClusterID, Incarnation: c.meta.Incarnation, Began: s.began, Entry: s.applied}
 	return s

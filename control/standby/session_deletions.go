@@ -3,7 +3,6 @@ package standby
 import (
 	"context"
 	"fmt"
-	"slices"
 )
 
 const (
@@ -37,38 +36,47 @@ func (s *session) needSweep() {
 // deleteDue deletes what the state at the end of the copy's journal no longer names.
 func (s *session) deleteDue(ctx context.Context) error {
 	for {
-		var due []deletion
-		var kept map[string]bool
-		s.locked(func() {
-			if !s.late.known {
-				return
+		due, taken, at := s.dueDeletions()
+		if len(due) > 0 {
+			if err := s.delete(ctx, due); err != nil {
+				return err
 			}
-			n := 0
-			for n < min(len(s.deletions), deletionsOfRound) && s.deletions[n].index <= s.copied.index {
-				n++
-			}
-			if due, kept = slices.Clone(s.deletions[:n]), s.late.kept; n == 0 && s.swept <= s.copied.index {
-				s.deletedUntil = s.copied.time
-			}
-		})
-		if len(due) == 0 {
-			return nil
-		}
-		copied := s.position()
-		if err := s.delete(ctx, slices.DeleteFunc(slices.Clone(due), func(d deletion) bool { return kept[d.key] })); err != nil {
-			return err
 		}
 		s.locked(func() {
-			clear(s.deletions[:len(due)])
-			s.deletions = s.deletions[len(due):]
-			if s.swept <= copied.index && (len(s.deletions) == 0 || s.deletions[0].index > copied.index) {
-				s.deletedUntil = copied.time
+			clear(s.deletions[:taken])
+			s.deletions = s.deletions[taken:]
+			if s.swept <= at.index && !s.spared && (len(s.deletions) == 0 || s.deletions[0].index > at.index) {
+				s.deletedUntil = at.time
 			}
 		})
-		if len(due) < deletionsOfRound {
+		if taken < deletionsOfRound {
 			return nil
 		}
 	}
+}
+
+// dueDeletions returns what is to be deleted of the queue's first entries, how many those are, and the position that allows it.
+func (s *session) dueDeletions() (due []deletion, taken int, at position) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.late.known || s.whole() < s.copied.index { // a sweep has found something missing, which may be a loss
+		return nil, 0, at
+	}
+	holding := s.holding()
+	for _, d := range s.deletions[:min(len(s.deletions), deletionsOfRound)] {
+		if d.index > s.copied.index {
+			break
+		}
+		if taken++; holding[d.route.share] {
+			s.spared = true
+		} else if !s.late.kept[d.key] {
+			due = append(due, d)
+		}
+	}
+	if s.spared && len(holding) == 0 {
+		s.spared, s.sweeps, s.swept = false, s.sweeps+1, unswept
+	}
+	return due, taken, s.copied
 }
 
 func (s *session) delete(ctx context.Context, due []deletion) error {

@@ -214,13 +214,13 @@ func (s *session) explain(j *job) {
 	defer s.finish(j)
 	if j.table == nil {
 		if s.skipping = s.skipping || (j.dead && !j.dropped); !j.dead {
-			s.lose(j.route, segment.Key(s.Cluster, j.segment), j.err)
+			s.lose(j)
 		}
 		return
 	}
 	now := tableOf(s.state, j.table.GetNumber())
 	if pointerOf(now) == pointerOf(j.table) {
-		s.lose(j.route, s.prefixOf(now), j.err)
+		s.lose(j)
 		return
 	}
 	s.skipping = true

@@ -2,8 +2,12 @@ package standby
 
 import (
 	"context"
+	"errors"
+	"time"
 
+	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 // add adds a job that the states from an index on need, unless its segment has one. The caller holds mu.
@@ -63,23 +67,23 @@ func (s *session) nextJob(ctx context.Context) *job {
 }
 
 func (s *session) work(ctx context.Context, j *job) {
-	err := s.copier.run(ctx, j, func(err error) bool {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if j.err == nil && ctx.Err() == nil {
-			j.failing = s.Sched.Now()
-			s.Logger.Debug("a copy has failed, trying again", "error", err)
-		}
-		j.err = err
-		return !j.dropped && !j.route.removed.Load()
+	err := s.copier.run(ctx, j, func(err error) (again bool) {
+		var failing time.Duration
+		s.locked(func() {
+			if j.err == nil {
+				j.failing = s.Sched.Now()
+			}
+			j.err, failing, again = err, s.Sched.Now()-j.failing, !j.dropped && !j.route.removed.Load()
+		})
+		return again && (failing < lasting || !s.unreadable(ctx, j, err))
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch j.err = err; {
-	case err == nil && j.table == nil:
-		delete(s.lost, segment.Key(s.Cluster, j.segment))
-		s.finish(j)
 	case err == nil:
+		if j.before == "" {
+			delete(s.lost, s.keyOf(j))
+		}
 		s.finish(j)
 	case ctx.Err() == nil: // with a dropped job or a removed share, the state doesn't need it either
 		j.failing = s.Sched.Now()
@@ -87,10 +91,53 @@ func (s *session) work(ctx context.Context, j *job) {
 	}
 }
 
-// lose notes that the active bucket lacks a segment, or files of a table. The caller holds mu.
-func (s *session) lose(r *route, key string, why error) {
-	if s.lost[key] == "" {
-		s.Logger.Warn("the active bucket lacks something that the cluster needs, so the standby does too", "error", why)
+// unreadable reports whether the active bucket denies a segment although it lets the process read the share. Its writer may have chosen
+// a KMS key or a storage class that nobody can read.
+func (s *session) unreadable(ctx context.Context, j *job, failed error) bool {
+	r := j.route
+	if j.table != nil || !errors.Is(failed, objstore.ErrDenied) || !r.prepared.Load() {
+		return false
 	}
-	s.lost[key] = r.share
+	known := segment.MarkerKey(s.Cluster, r.share)
+	if key := r.active.GetKmsKey(); key != "" {
+		known = canary.WorkerKey(s.Cluster, r.share, key)
+	}
+	if _, err := r.from.GetRange(ctx, s.keyOf(j), 0, 1); !errors.Is(err, objstore.ErrDenied) {
+		return false
+	}
+	_, err := r.from.GetRange(ctx, known, 0, 1)
+	return err == nil
+}
+
+func (s *session) keyOf(j *job) string {
+	if j.table != nil {
+		return s.prefixOf(j.table)
+	}
+	return segment.Key(s.Cluster, j.segment)
+}
+
+// loss is a segment or a table that the copy lacks something of, because the active bucket does.
+type loss struct {
+	share string
+	// replaces says that a worker has written it in place of other objects. The copy may have the only records then, so it keeps them.
+	replaces bool
+}
+
+// lose notes that the copy does without a job. The caller holds mu.
+func (s *session) lose(j *job) {
+	if _, known := s.lost[s.keyOf(j)]; !known {
+		s.Logger.Warn("the active bucket lacks something that the cluster needs, so the standby does too", "error", j.err)
+	}
+	s.lost[s.keyOf(j)] = loss{share: j.route.share, replaces: j.table != nil || j.segment.ID.Sequence > segment.FirstTask}
+}
+
+// holding returns the shares in whose second bucket nothing may be deleted. The caller holds mu.
+func (s *session) holding() map[string]bool {
+	shares := map[string]bool{}
+	for _, l := range s.lost {
+		if l.replaces && s.routes[l.share] != nil {
+			shares[l.share] = true
+		}
+	}
+	return shares
 }

@@ -117,7 +117,7 @@ func (s *session) skipTo(ctx context.Context, x *snapshot) (err error) {
 		return err
 	}
 	stored, s.damaged = true, false
-	s.group.start(func() { s.trim(ctx, x.about.Index) })
+	s.locked(func() { s.trimTo = max(s.trimTo, x.about.Index) })
 	return nil
 }
 
@@ -143,15 +143,30 @@ func (w *countedWriter) Write(b []byte) (int, error) {
 	return w.Writer.Write(b)
 }
 
-// trim deletes what a snapshot has replaced. If that fails, the next snapshot does it.
-func (s *session) trim(ctx context.Context, index uint64) {
-	err := s.stillCopy(ctx)
-	if err == nil {
-		err = s.copy.Place.Trim(ctx, index)
+// trim deletes what a snapshot has replaced. Only that has the keys of the objects which a loss holds back, and a new process learns of
+// losses by its first sweep.
+func (s *session) trim(ctx context.Context) error {
+	var index uint64
+	s.locked(func() {
+		if s.searched != 0 && s.whole() >= s.searched && len(s.holding()) == 0 {
+			index = s.trimTo
+		}
+	})
+	if index == 0 {
+		return nil
 	}
-	if err != nil && ctx.Err() == nil && !errors.Is(err, errSuperseded) {
-		s.Logger.Warn("old parts of the copy's journal stay until its next snapshot", "error", err)
+	if err := s.stillCopy(ctx); err != nil {
+		return err
 	}
+	if err := s.copy.Place.Trim(ctx, index); err != nil {
+		return fmt.Errorf("%s: %w", s.to.Name, err)
+	}
+	s.locked(func() {
+		if s.trimTo == index {
+			s.trimTo = 0
+		}
+	})
+	return nil
 }
 
 // snapshots returns a function that keeps the copy's journal short, and checks now and then that nobody has deleted from it.
@@ -176,11 +191,11 @@ func (s *session) snapshots() func(context.Context) error {
 			}
 		})
 		if x == nil {
-			return check(ctx)
+			return errors.Join(s.trim(ctx), check(ctx))
 		}
 		err := s.writeSnapshot(ctx, x)
 		if err == nil {
-			s.trim(ctx, x.about.Index)
+			s.locked(func() { s.trimTo = max(s.trimTo, x.about.Index) })
 		}
 		s.locked(func() { s.periodic, s.periodicDue = nil, err != nil })
 		x.release()

@@ -78,7 +78,7 @@ func (s *session) describe() *report.Report {
 		r.Faults = append(r.Faults, shorten(err.Error()))
 	}
 	if len(s.lost) > 0 {
-		r.Faults = append(r.Faults, shorten(fmt.Sprintf("the active bucket lacks objects that the cluster needs, so the standby does too: %d, such as %s",
+		r.Faults = append(r.Faults, shorten(fmt.Sprintf("the active bucket lacks or denies objects that the cluster needs, so the standby lacks them: %d, such as %s",
 			len(s.lost), slices.Min(slices.Collect(maps.Keys(s.lost))))))
 	}
 	return r

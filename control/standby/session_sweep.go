@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -38,6 +39,7 @@ func (s *session) sweeper() func(context.Context) error {
 				failed = fmt.Errorf("sweep the copy of share %s: %w", r.share, err)
 			}
 		}
+		s.locked(func() { s.searched = cmp.Or(s.searched, s.read.index) })
 		if failed != nil {
 			s.noteFault("sweeps", failed)
 			pause = min(2*pause, s.Limits.Check) // lists cost money
@@ -113,14 +115,19 @@ func (s *session) sweep(ctx context.Context, r *route) error {
 // repairSegments removes the segments that a state names from those that were listed, and adds jobs for those that weren't. Most of these
 // were copied after the list. The caller holds mu.
 func (s *session) repairSegments(st *control.State, r *route, listed map[segment.Object]bool) {
-	maps.DeleteFunc(s.lost, func(_, share string) bool { return share == r.share })
+	missing := map[string]bool{}
+	for _, t := range st.TablesWithFiles() {
+		missing[s.prefixOf(t)] = true // until a job has copied it whole
+	}
 	st.EachSegment(func(o segment.Object, size uint32) bool {
 		if o.Share == r.share && !listed[o] {
+			missing[segment.Key(s.Cluster, o)] = true
 			s.add(&job{route: r, segment: o, size: size, mayExist: true}, s.read.index)
 		}
 		delete(listed, o)
 		return true
 	})
+	maps.DeleteFunc(s.lost, func(key string, l loss) bool { return l.share == r.share && !missing[key] })
 }
 
 // sweepTables returns the listed files that no table needs, and adds a job for each table that lacks some.
@@ -136,7 +143,8 @@ func (s *session) sweepTables(ctx context.Context, r *route, tables []*controlpb
 			_, there := slices.BinarySearch(files, prefix+name)
 			needed[prefix+name], lacks = true, lacks || !there
 		}
-		if unread == nil && !lacks {
+		wasLost := false // then only a job can tell whether the newest pointer is whole
+		if s.locked(func() { _, wasLost = s.lost[prefix] }); unread == nil && !lacks && !wasLost {
 			continue
 		}
 		moved := false

@@ -181,6 +181,82 @@ func TestACommitWithoutItsObjectStopsNothing(t *testing.T) {
 	})
 }
 
+func TestTheCopyNeverEndsWhereADeletedObjectIsNeeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newPair(t)
+		c.start()
+		before := c.wantWhole(c.us).Index
+		c.eu.intercept(func(string, string) error { return objstore.ErrUnavailable })
+		c.commit(100, true) // a worker has deleted it by the time that the process reads it
+		slow := c.produce()
+		c.trim(1)
+		c.eu.intercept(func(request, key string) error {
+			if request == "get" && key == slow {
+				return objstore.ErrThrottled
+			}
+			return nil
+		})
+		if c.report(); c.restore(c.us).Index() != before {
+			t.Errorf("the copy went on from entry %d to %d", before, c.restore(c.us).Index())
+		}
+		c.eu.intercept(nil)
+		c.wantWhole(c.us)
+	})
+}
+
+func TestOneUnreadableObjectStopsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newPair(t)
+		c.start()
+		before := c.wantWhole(c.us).Index
+		archived := c.produce()
+		deny := func(prefix string) {
+			c.eu.intercept(func(request, key string) error {
+				if request == "get" && strings.HasPrefix(key, prefix) {
+					return objstore.ErrDenied
+				}
+				return nil
+			})
+		}
+		deny("c/data/")
+		if r := c.report(); r.Index != before {
+			t.Fatalf("the process has lost its permission, and the copy goes on: %+v", r)
+		}
+		deny(archived)
+		c.produce()
+		r := c.report()
+		if wantFault(t, r, archived); r.Index != c.index {
+			t.Errorf("the log ends with entry %d, and the report is %+v", c.index, r)
+		}
+	})
+}
+
+func TestALostMergeKeepsWhatItHasReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newPair(t)
+		c.config.Limits = DefaultLimits()
+		c.config.Limits.Parts, c.config.Limits.Sweep = 2, 5*time.Minute
+		replaced := c.produce()
+		p, _ := c.start()
+		c.wantWhole(c.us)
+		snapshot := c.us.keys("c/meta/1/journal/state/")[0]
+		s, merged := p.session, segment.Object{Share: topic.DefaultShare, Group: "jobs", ID: segment.ID{Sequence: segment.FirstTask + 1}}
+		s.locked(func() { s.lose(&job{route: s.routes[topic.DefaultShare], segment: merged}) })
+		c.trim(1)
+		for range 6 {
+			time.Sleep(2*step + time.Millisecond)
+			c.produce()
+		}
+		if r := c.report(); c.us.get(replaced) == nil || c.us.get(snapshot) == nil || r.DeletedUntil == c.state.Time() {
+			t.Fatalf("the report is %+v, and the copy has %v", r, c.us.keys(""))
+		}
+		time.Sleep(c.config.Limits.Sweep) // it finds that the state doesn't need the lost object
+		if r := c.wantWhole(c.us); c.us.get(replaced) != nil || c.us.get(snapshot) != nil || r.DeletedUntil != c.state.Time() {
+			t.Errorf("the report is %+v, and the copy has %v", r, c.us.keys(""))
+		}
+	})
+}
+
 func TestDamageIsCopiedOnlyIfTheBucketHasIt(t *testing.T) {
 	for _, size := range []int{100, 2*chunkSize + chunkSize/2} {
 		for _, encrypted := range []bool{true, false} {
