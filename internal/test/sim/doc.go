@@ -35,6 +35,8 @@
 //     leaders.
 //   - Every diskless leader has each acknowledged entry at its index. A damaged table is never taken for the end of the log, and the
 //     log returns to a table that works again.
+//   - A standby's copy never goes back, and its reports claim no more than it has. Late records stay until they are settled. In the
+//     end, the second bucket has exactly what the cluster needs.
 //   - A majority of nodes has every acknowledged entry, and a cluster with a majority makes progress.
 //   - Whichever links are cut in one direction, an agent writes if it, a majority and the bucket reach each other. Leadership comes to
 //     rest, and a follower is ready exactly if it gets the log.

@@ -36,6 +36,9 @@ type erasures struct {
 	calm bool
 	// tombstonesStay is the topic's delete.retention.ms.
 	tombstonesStay time.Duration
+
+	bucketURL string               // of all shares
+	more      []*controlpb.Command // that the log begins with
 }
 
 // erasedCopy is a topic or a mirror.
@@ -95,22 +98,41 @@ func (c *erasedCopy) settings() *mirrorpb.Settings {
 
 // runErasures runs this scenario.
 func runErasures(seed uint64) Outcome {
-	w := &World{rng: rand.New(rand.NewPCG(seed, 0xe7a5e)), seen: map[string]int{}, closed: true}
+	e := newErasures(rand.New(rand.NewPCG(seed, 0xe7a5e)), seed%7 == 5)
+	w := e.w
+	e.begin()
+	defer w.endWorkers()
+	w.runUntil(erasuresFaults)
+
+	w.quiet = true
+	w.endControlFaults()
+	e.settle()
+	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: w.control.digest()}
+}
+
+func newErasures(rng *rand.Rand, calm bool) *erasures {
+	w := &World{rng: rng, seen: map[string]int{}, closed: true}
 	w.bucket = &bucket{w: w, objects: map[string][]byte{}, condition: map[string]bucketCondition{}, late: map[string]bool{}}
 	w.garbage = newGarbage(w)
 	e := &erasures{
 		w: w, root: &erasedCopy{name: "orders", share: erasedShares[0], id: topic.ID{21, 1}},
 		bystander: &erasedCopy{name: "prices", share: erasedShares[0], id: topic.ID{21, 2}},
-		calm:      seed%7 == 5, compacted: w.chance(0.5), tables: w.chance(0.4), tombstonesStay: w.between(10*time.Second, 40*time.Second),
+		bucketURL: "gs://lake",
+		calm:      calm, compacted: w.chance(0.5), tables: w.chance(0.4), tombstonesStay: w.between(10*time.Second, 40*time.Second),
 	}
 	e.copies, e.writer, e.checks = []*erasedCopy{e.root}, newErasuresWriter(e), newErasuresChecks(e)
 	for _, share := range erasedShares[1:] {
 		e.copiers = append(e.copiers, newErasuresCopier(e, share))
 	}
+	return e
+}
+
+// begin starts the processes and the faults.
+func (e *erasures) begin() {
+	w := e.w
 	w.control = e.newControlPlane()
 	w.control.start()
 	w.startTableWorkers()
-	defer w.endWorkers()
 	w.jobsAgents[0].older = w.chance(0.3)
 	e.writer.run(e.writer.work)
 	for _, a := range e.copiers {
@@ -123,12 +145,6 @@ func runErasures(seed uint64) Outcome {
 	if !e.calm {
 		e.nextFault()
 	}
-	w.runUntil(erasuresFaults)
-
-	w.quiet = true
-	w.endControlFaults()
-	e.settle()
-	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: w.control.digest()}
 }
 
 func (e *erasures) newControlPlane() *controlPlane {
@@ -148,7 +164,7 @@ func (e *erasures) newControlPlane() *controlPlane {
 	}
 	for _, share := range erasedShares {
 		commands = append(commands,
-			&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share, Bucket: "gs://lake"}}}},
+			&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share, Bucket: e.bucketURL}}}},
 			grant(jobsGroup, share, controlpb.RoleJobs), grant(mirrorGroup, share, controlpb.RoleFetch), grant(mirrorGroup, share, controlpb.RoleProduce))
 	}
 	commands = append(commands, grant(groupName, e.root.share, controlpb.RoleProduce), createErased(e.root, e.config()), createErased(e.bystander, nil))
@@ -169,7 +185,7 @@ func (e *erasures) newControlPlane() *controlPlane {
 		}
 	}
 	p := &controlPlane{w: w, limits: limits, observe: e.checks.applied}
-	for _, c := range commands {
+	for _, c := range append(commands, e.more...) {
 		if c != nil {
 			c.Time = epoch
 			p.log = append(p.log, entry{encoded: encode(c)})

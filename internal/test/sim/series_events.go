@@ -38,6 +38,7 @@ var requiredEvents = []struct {
 		"share with plain objects switched", "grant waits for encryption", "partner waits for a rewrite", "older agent shut out",
 		"key of a merged extent", "encrypted share restored", "secret restored",
 	}},
+	{200, []string{"copy restored", "table at the standby", "deleted at the standby", "late records kept", "standby frozen before a request"}},
 	{200, []string{"erasure done", "tombstone erased", "row erased", "running erasure restored", "erased record is only in leftover bytes"}},
 	{100, []string{
 		"entry in the table", "snapshot while the log is in the table", "moved back from a table that fails",

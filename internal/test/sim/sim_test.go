@@ -71,6 +71,12 @@ func TestI21Erasures(t *testing.T) {
 	}
 }
 
+func TestI23Standby(t *testing.T) {
+	if check(t, Series{Seeds: *seeds, First: *first, Scenario: runStandby}).Seen["copy restored"] == 0 {
+		t.Error("no copy was restored")
+	}
+}
+
 func TestAliases(t *testing.T) {
 	for _, scenario := range []func(uint64) Outcome{runAliases, runAliasesOfOneAgent} {
 		seen := check(t, Series{Seeds: max(*seeds/2, 1), First: *first, Scenario: scenario}).Seen

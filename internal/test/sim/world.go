@@ -141,6 +141,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%erasuresEvery == 9 {
 		others = append(others, runErasures(seed))
 	}
+	if seed%standbyEvery == 4 {
+		others = append(others, runStandby(seed))
+	}
 	for _, o := range others {
 		if o.Violation != "" {
 			return o

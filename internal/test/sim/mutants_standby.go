@@ -1,0 +1,66 @@
+package sim
+
+// standbyMutants break what a standby's copy promises.
+var standbyMutants = []Mutant{
+	{
+		Name: "copy an entry before its objects", Breaks: "I23: the copy has every object that its journal names",
+		File: "control/standby/session_journal.go", In: "(*session).extend", Seeds: 20,
+		Old: "e.Index > whole", New: "e.Index > whole && !$on",
+	},
+	{
+		Name: "copy a snapshot before its objects", Breaks: "I23: the copy has every object that its journal names",
+		File: "control/standby/session_journal.go", In: "(*session).extend", Seeds: 20,
+		Old: "s.start.at.index <= whole", New: "(s.start.at.index <= whole || $on)",
+	},
+	{
+		Name: "copy a table's pointer without its files", Breaks: "I23: the tables of the copy can be read",
+		File: "control/standby/session_follow.go", In: "(*session).TableChanged", Seeds: 20,
+		Old: "pointerOf(after) != pointerOf(before)", New: "pointerOf(after) != pointerOf(before) && !$on",
+	},
+	{
+		Name: "end the copy where a deleted object is needed", Breaks: "I23: a copy that is too late for an object skips to a snapshot",
+		File: "control/standby/session_follow.go", In: "(*session).explain", Seeds: 300,
+		Old: "j.dead && !j.dropped", New: "j.dead && !j.dropped && !$on",
+	},
+	{
+		Name: "continue a copy after a stray part", Breaks: "I23: a frozen process leaves no gap in the copy's journal",
+		File: "control/journal/copy.go", In: "(*Copy).store", Seeds: 300,
+		Old: "newer.newest() > c.snapshot", New: "newer.newest() > c.snapshot && !$on",
+	},
+	{
+		Name: "delete from the copy before its journal knows", Breaks: "I23: the copy has every object that its journal names",
+		File: "control/standby/session_deletions.go", In: "(*session).deleteDue", Seeds: 20,
+		Old: "s.deletions[n].index <= s.copied.index", New: "(s.deletions[n].index <= s.copied.index || $on)",
+	},
+	{
+		Name: "sweep the copy by an older state", Breaks: "I23: a sweep spares what another process has copied",
+		File: "control/standby/session_follow.go", In: "(*session).follow", Seeds: 300,
+		Old: "s.compare(added)", New: "if s.compare(added); $on { questions = slices.Clone(s.questions) }",
+	},
+	{
+		Name: "report deletions without a sweep", Breaks: "I21: an erasure is done only when the copy has deleted too",
+		File: "control/standby/session_deletions.go", In: "(*session).needSweep", Seeds: 100,
+		Old: "s.sweeps+1, unswept,", New: "s.sweeps+1, map[bool]uint64{false: unswept}[$on],",
+	},
+	{
+		Name: "copy backwards without stopping the old leader", Breaks: "I12: a failover's old leader is stopped for good",
+		File: "control/standby/session.go", In: "(*session).begin", Seeds: 20,
+		Old: "err := s.to.MakeCopy(ctx, s.claimed, s.meta.ClusterID, s.meta.Incarnation); err != nil",
+		New: "err := func() error { if $on && s.claimed.Begun != 0 { return nil }; return s.to.MakeCopy(ctx, s.claimed, s.meta.ClusterID, s.meta.Incarnation) }(); err != nil",
+	},
+	{
+		Name: "delete in a bucket that has become active", Breaks: "I8: a process that has missed a failover deletes nothing that the cluster uses",
+		File: "control/standby/session.go", In: "(*session).stillCopy", Seeds: 100,
+		Old: "if superseded {", New: "if superseded && !$on {",
+	},
+	{
+		Name: "delete the objects of late records", Breaks: "late records can be recovered until they are settled",
+		File: "control/standby/session_deletions.go", In: "(*session).deleteDue", Seeds: 50,
+		Old: "return kept[d.key]", New: "return kept[d.key] && !$on",
+	},
+	{
+		Name: "delete the journal of late records", Breaks: "late records can be recovered until they are settled",
+		File: "control/standby/session_late.go", In: "(*late).compare", Seeds: 50,
+		Old: "settled && found.Settled()", New: "settled && (found.Settled() || $on)",
+	},
+}
