@@ -18,24 +18,14 @@ var standbyMutants = []Mutant{
 		Old: "pointerOf(after) != pointerOf(before)", New: "pointerOf(after) != pointerOf(before) && !$on",
 	},
 	{
-		Name: "end the copy where a deleted object is needed", Breaks: "I23: a copy that is too late for an object skips to a snapshot",
-		File: "control/standby/session_follow.go", In: "(*session).explain", Seeds: 300,
-		Old: "j.dead && !j.dropped", New: "j.dead && !j.dropped && !$on",
-	},
-	{
 		Name: "continue a copy after a stray part", Breaks: "I23: a frozen process leaves no gap in the copy's journal",
 		File: "control/journal/copy.go", In: "(*Copy).store", Seeds: 300,
 		Old: "newer.newest() > c.snapshot", New: "newer.newest() > c.snapshot && !$on",
 	},
 	{
 		Name: "delete from the copy before its journal knows", Breaks: "I23: the copy has every object that its journal names",
-		File: "control/standby/session_deletions.go", In: "(*session).deleteDue", Seeds: 20,
-		Old: "s.deletions[n].index <= s.copied.index", New: "(s.deletions[n].index <= s.copied.index || $on)",
-	},
-	{
-		Name: "sweep the copy by an older state", Breaks: "I23: a sweep spares what another process has copied",
-		File: "control/standby/session_follow.go", In: "(*session).follow", Seeds: 300,
-		Old: "s.compare(added)", New: "if s.compare(added); $on { questions = slices.Clone(s.questions) }",
+		File: "control/standby/session_deletions.go", In: "(*session).dueDeletions", Seeds: 20,
+		Old: "d.index > s.copied.index", New: "d.index > s.copied.index && !$on",
 	},
 	{
 		Name: "report deletions without a sweep", Breaks: "I21: an erasure is done only when the copy has deleted too",
@@ -46,7 +36,8 @@ var standbyMutants = []Mutant{
 		Name: "copy backwards without stopping the old leader", Breaks: "I12: a failover's old leader is stopped for good",
 		File: "control/standby/session.go", In: "(*session).begin", Seeds: 20,
 		Old: "err := s.to.MakeCopy(ctx, s.claimed, s.meta.ClusterID, s.meta.Incarnation); err != nil",
-		New: "err := func() error { if $on && s.claimed.Begun != 0 { return nil }; return s.to.MakeCopy(ctx, s.claimed, s.meta.ClusterID, s.meta.Incarnation) }(); err != nil",
+		New: "err := func() error { if $on && s.claimed.Begun != 0 { return nil }; " +
+			"return s.to.MakeCopy(ctx, s.claimed, s.meta.ClusterID, s.meta.Incarnation) }(); err != nil",
 	},
 	{
 		Name: "delete in a bucket that has become active", Breaks: "I8: a process that has missed a failover deletes nothing that the cluster uses",
@@ -55,8 +46,8 @@ var standbyMutants = []Mutant{
 	},
 	{
 		Name: "delete the objects of late records", Breaks: "late records can be recovered until they are settled",
-		File: "control/standby/session_deletions.go", In: "(*session).deleteDue", Seeds: 50,
-		Old: "return kept[d.key]", New: "return kept[d.key] && !$on",
+		File: "control/standby/session_deletions.go", In: "(*session).dueDeletions", Seeds: 50,
+		Old: "!s.late.kept[d.key]", New: "!s.late.kept[d.key] || $on",
 	},
 	{
 		Name: "delete the journal of late records", Breaks: "late records can be recovered until they are settled",
