@@ -196,7 +196,9 @@ func (c *cluster) apply(command *controlpb.Command) control.Result {
 }
 
 func (c *cluster) createShare(name, url string) {
-	c.apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: name, Bucket: url}}}})
+	c.apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{
+		Share: &controlpb.Share{Name: name, Bucket: url},
+	}}})
 }
 
 func (c *cluster) pair(p *controlpb.Pair) {

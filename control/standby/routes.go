@@ -133,7 +133,8 @@ func (c *copier) copyMarker(ctx context.Context, r *route) error {
 		ClusterID string `json:"cluster_id"`
 	}
 	if json.Unmarshal(body, &marker) != nil || marker.ClusterID != c.meta.ClusterID {
-		return fmt.Errorf("%s in %s says that the objects belong to another cluster: give the share another second bucket or prefix", key, place.Name(r.standby.GetBucket()))
+		return fmt.Errorf("%s in %s says that the objects belong to another cluster: give the share another second bucket or prefix",
+			key, place.Name(r.standby.GetBucket()))
 	}
 	r.marked.Store(true)
 	return nil

@@ -47,7 +47,8 @@ It can read all records. It uses this machine's credentials for the buckets of a
 	f.StringSliceVar(&c.buckets, "buckets", nil, "URLs of both buckets of the pair")
 	f.StringVar(&c.cluster, "cluster", c.cluster, "name of the cluster")
 	f.StringVar(&c.secretsKey, "secrets-key", "", "the secrets key that a failover would use; if it doesn't open the cluster's keys, status says so")
-	f.BoolVar(&c.withoutTable, "without-log-table", false, "if the log that a failover has left behind ends in a table that can't be used, lose what only that table has")
+	f.BoolVar(&c.withoutTable, "without-log-table", false,
+		"if the log that a failover has left behind ends in a table that can't be used, lose what only that table has")
 	f.StringVar(&c.http, "http", c.http, "address of metrics, health and profiles; empty: none")
 	f.StringVar(&c.health, "health", "", healthUsage)
 	f.StringVar(&c.metrics, "metrics", "", metricsUsage)
