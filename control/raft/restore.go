@@ -128,7 +128,7 @@ func Restore(ctx context.Context, o RestoreOptions, check func(context.Context, 
 		err = r.readBackup(about)
 	}
 	if err == nil {
-		err = r.checkPair(ctx)
+		err = r.checkPair(ctx, takeover == nil || takeover.Gap != nil)
 	}
 	if err == nil && check != nil {
 		err = check(ctx, r)

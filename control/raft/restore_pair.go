@@ -36,8 +36,9 @@ func (c Claimed) newestCopy() (incarnation uint32) {
 	return incarnation
 }
 
-// checkPair refuses a restore after which each bucket of a pair would have a cluster of its own.
-func (r *Restored) checkPair(ctx context.Context) error {
+// checkPair refuses a restore after which each bucket of a pair would have a cluster of its own. lacks means that the state is of a
+// backup, or ends at a gap.
+func (r *Restored) checkPair(ctx context.Context, lacks bool) error {
 	o, pair := r.options, r.State.Pair()
 	if pair == nil {
 		return nil
@@ -68,16 +69,17 @@ func (r *Restored) checkPair(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNoOtherBucket, err)
 	}
-	return r.checkOther(here, there)
+	return r.checkOther(here, there, lacks)
 }
 
 // checkOther refuses a restore unless the other bucket of the pair only follows this one.
-func (r *Restored) checkOther(here, there Claimed) error {
+func (r *Restored) checkOther(here, there Claimed, lacks bool) error {
 	switch {
 	case there.ClusterID != r.Identity.ClusterID:
 		return nil // it has not been a standby yet
-	case there.Copied > r.From || (there.Copied == r.From && r.options.Backup != nil):
-		return fmt.Errorf("the standby %s has a copy of incarnation %d: continue from it with isthmus standby failover", there.name, there.Copied)
+	case there.Copied > r.From || (there.Copied == r.From && lacks):
+		return fmt.Errorf("the standby %s has a copy of incarnation %d, which may have what this restore would lose: continue from it with "+
+			"isthmus standby failover, or give it up with --without-standby", there.name, there.Copied)
 	case there.Begun > max(here.Begun, r.From), !there.Copy && !(here.continues(there) && here.Begun > there.Incarnation):
 		return fmt.Errorf("the other bucket of the pair, %s, has incarnation %d, and a restore here would split the cluster: restore there, "+
 			"or move the cluster with isthmus standby switch", there.name, there.Incarnation)

@@ -342,6 +342,20 @@ func TestNoRestoreSplitsAPair(t *testing.T) {
 	})
 }
 
+func TestARestoreAcceptsNoGapThatTheStandbyMayFill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		eu, us, leader := newPair(t)
+		eu.addShare(leader, "lost")
+		lost := partOf(leader)
+		eu.addShare(leader, "next")
+		us.follow()
+		eu.lose(lost)
+		o := eu.options()
+		o.AcceptGap = true
+		eu.refuses(eu.save(Restore(t.Context(), o, nil)), "isthmus standby failover")
+	})
+}
+
 func TestAnEmptiedBucketTakesNoSwitchBackInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		eu, us, _ := newPair(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
 	"github.com/isthmusdata/isthmus/control/node"
+	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/obs/telemetry"
 )
@@ -82,7 +83,16 @@ authority, unless --tls-cert names another one.`,
 		if err != nil {
 			return err
 		}
-		return runControl(cmd.Context(), config, *otlp, logger)
+		for {
+			err := runControl(cmd.Context(), config, *otlp, logger)
+			if !errors.Is(err, raft.ErrMoved) {
+				return err
+			}
+			if cmd.Context().Err() != nil {
+				return nil
+			}
+			logger.Info("starting again, to wait until the cluster returns to this bucket")
+		}
 	}, func(cmd *cobra.Command) error {
 		return errors.Join(config.settleDiskless(cmd.Flags()), config.check(), otlp.Validate())
 	})

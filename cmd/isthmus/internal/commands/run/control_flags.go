@@ -24,6 +24,7 @@ func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.StringVar(&config.Raft.Dir, "data-dir", "", "folder for the log; without it the cluster is lost")
 	f.BoolVar(&config.Raft.Diskless, "diskless", false, "keep the log in the bucket instead of on a disk, and ignore --data-dir; needs --secrets-key. Another such node waits to take over")
 	f.StringVar(&config.Raft.LogTable, "log-table", "", "with --diskless: ARN of a DynamoDB table for the end of the log, so that acknowledgements don't wait for the journal in the bucket; the node uses its own credentials")
+	f.BoolVar(&config.Raft.Standby, "standby", false, "for the second bucket of a pair: wait there even while it is empty, instead of creating a cluster")
 	f.StringVar(&config.BucketURL, "bucket", "", "URL of the bucket: s3://BUCKET/PREFIX?region=..., gs://BUCKET/PREFIX, azblob://CONTAINER/PREFIX?account=..., file:///DIR")
 	f.StringVar(&config.Cluster, "cluster", config.Cluster, "name of the cluster, the first part of every key")
 	f.StringVar(&config.Listen, "listen", config.Listen, "address for agents")

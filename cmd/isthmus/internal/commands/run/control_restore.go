@@ -2,6 +2,7 @@ package run
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,9 +13,11 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/control/logtable/dynamo"
 	"github.com/isthmusdata/isthmus/control/node"
@@ -31,8 +34,9 @@ type restoring struct {
 	drop   bool
 	gap    bool
 
-	newAuthority bool
-	withoutTable bool
+	newAuthority   bool
+	withoutTable   bool
+	withoutStandby bool
 }
 
 func newControlRestore() *cobra.Command {
@@ -60,24 +64,17 @@ If the cluster's secrets key is lost or can't be reached, restore refuses too. W
 what must be issued again. --secrets-key then names the key for the new authority.
 
 In a copy of the bucket, the shares that were in the old bucket move too. restore lists them, and those that stay elsewhere. It names
-holes in partitions, and the later changes of access, filters and trims that it undoes, as far as the bucket shows them.`,
+holes in partitions, and the later changes of access, filters and trims that it undoes, as far as the bucket shows them.
+
+If the cluster has a standby, restore reads that bucket too, and refuses if the cluster has moved there. To continue from a standby, use
+isthmus standby switch or failover.`,
 		Example: "  isthmus control restore --bucket 's3://my-bucket/streams?region=eu-west-1' --data-dir ./control\n" +
 			"  isthmus control restore control.backup --bucket file:///var/lib/isthmus/bucket --data-dir ./control",
 	}
 	f := cmd.Flags()
-	f.StringVar(&r.BucketURL, "bucket", "", "URL of the cluster's bucket")
-	f.StringVar(&r.Raft.Dir, "data-dir", "", "new folder for the control plane's log")
-	f.BoolVar(&r.Raft.Diskless, "diskless", false, "restore for isthmus control --diskless, and ignore --data-dir; needs --secrets-key")
-	f.StringVar(&r.Cluster, "cluster", r.Cluster, "name of the cluster")
-	f.StringVar(&r.Raft.NodeID, "id", r.Raft.NodeID, "id of the new node")
-	f.StringVar(&r.SecretsKey, "secrets-key", "", secretsKeyUsage)
-	f.BoolVar(&r.newAuthority, "new-authority", false, "do without the former secrets key: records and offsets stay, but the pin changes, and certificates and passwords are lost")
+	r.addFlags(f)
 	f.StringSliceVar(&r.shares, "share-bucket", nil, "SHARE=URL: the share's objects are in another bucket now")
-	f.BoolVar(&r.drop, "drop-missing", false, "remove records from the index whose objects are missing; without it, consumers wait for them")
-	f.BoolVar(&r.gap, "accept-gap", false, "if a part of the journal is gone or damaged, lose everything from there on")
-	f.BoolVar(&r.withoutTable, "without-log-table", false, "if the log ends in a table that can't be used, lose what only that table has")
-	f.StringVar(&r.Admission.STSEndpoint, "sts-endpoint", "", "URL of STS, for closed networks; default: the URL of the region")
-	addMetaRoleFlags(f, &r.Meta)
+	f.BoolVar(&r.withoutStandby, "without-standby", false, "restore although the other bucket of the pair can't be read; if the cluster has moved there, that splits it")
 	out := cli.AddOutputFlag(cmd)
 	cli.AddConfigFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -101,6 +98,22 @@ holes in partitions, and the later changes of access, filters and trims that it 
 	return cmd
 }
 
+// addFlags adds the flags that a restore shares with a switch and a failover.
+func (r *restoring) addFlags(f *pflag.FlagSet) {
+	f.StringVar(&r.BucketURL, "bucket", "", "URL of the cluster's bucket")
+	f.StringVar(&r.Raft.Dir, "data-dir", "", "new folder for the control plane's log")
+	f.BoolVar(&r.Raft.Diskless, "diskless", false, "restore for isthmus control --diskless, and ignore --data-dir; needs --secrets-key")
+	f.StringVar(&r.Cluster, "cluster", r.Cluster, "name of the cluster")
+	f.StringVar(&r.Raft.NodeID, "id", r.Raft.NodeID, "id of the new node")
+	f.StringVar(&r.SecretsKey, "secrets-key", "", secretsKeyUsage)
+	f.BoolVar(&r.newAuthority, "new-authority", false, "do without the former secrets key: records and offsets stay, but the pin changes, and certificates and passwords are lost")
+	f.BoolVar(&r.drop, "drop-missing", false, "remove records from the index whose objects are missing; without it, consumers wait for them")
+	f.BoolVar(&r.gap, "accept-gap", false, "if a part of the journal is gone or damaged, lose everything from there on")
+	f.BoolVar(&r.withoutTable, "without-log-table", false, "if the log ends in a table that can't be used, lose what only that table has")
+	f.StringVar(&r.Admission.STSEndpoint, "sts-endpoint", "", "URL of STS, for closed networks; default: the URL of the region")
+	addMetaRoleFlags(f, &r.Meta)
+}
+
 func (r *restoring) check() error {
 	var faults []error
 	if r.BucketURL == "" || (r.Raft.Dir == "" && !r.Raft.Diskless) {
@@ -122,16 +135,8 @@ func (r *restoring) check() error {
 	return errors.Join(append(faults, r.Meta.Validate(r.BucketURL))...)
 }
 
-// run restores a backup, or the copy in the bucket if file is empty.
-func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (report *restoreReport, err error) {
-	var key *seal.Key
-	if r.SecretsKey != "" {
-		if key, err = seal.Open(r.SecretsKey); err != nil && !r.newAuthority {
-			return nil, fmt.Errorf("%w; %s", err, withoutKey)
-		} else if err != nil {
-			return nil, err
-		}
-	}
+// run restores a backup, or the journal in the bucket if file is empty.
+func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (_ *restoreReport, err error) {
 	var backup io.Reader
 	if file != "" {
 		f, err := os.Open(file)
@@ -140,6 +145,41 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 		}
 		defer f.Close()
 		backup = bufio.NewReaderSize(f, 1<<20)
+	}
+	return r.restore(ctx, log, &restoreReport{backup: backup != nil}, func(o raft.RestoreOptions, checkKey restoreCheck) (_ *raft.Restored, err error) {
+		var other openBuckets
+		defer other.close()
+		if o.Backup = backup; !r.withoutStandby {
+			o.OtherBucket = func(ctx context.Context, pair *controlpb.Pair) (raft.Bucket, error) {
+				return r.openOtherOf(ctx, pair, &other)
+			}
+		}
+		checked := false // from then on, the restore stops the old control plane
+		restored, err := raft.Restore(ctx, o, func(ctx context.Context, read *raft.Restored) error {
+			checked = true
+			return errors.Join(r.checkShares(read.State), checkKey(ctx, read))
+		})
+		if errors.Is(err, raft.ErrNoOtherBucket) {
+			return nil, fmt.Errorf("%w; if you are sure that nobody has failed over to it, add --without-standby", err)
+		}
+		return restored, withLossAdvice(err, checked)
+	})
+}
+
+// restoreCheck may refuse a restore before it has stopped anything.
+type restoreCheck = func(context.Context, *raft.Restored) error
+
+// restore gets a state from begin, compares it with the buckets, and saves it.
+func (r *restoring) restore(ctx context.Context, log *slog.Logger, report *restoreReport,
+	begin func(raft.RestoreOptions, restoreCheck) (*raft.Restored, error),
+) (_ *restoreReport, err error) {
+	var key *seal.Key
+	if r.SecretsKey != "" {
+		if key, err = seal.Open(r.SecretsKey); err != nil && !r.newAuthority {
+			return nil, fmt.Errorf("%w; %s", err, withoutKey)
+		} else if err != nil {
+			return nil, err
+		}
 	}
 	store, closeBucket, err := node.OpenBucket(ctx, r.Config, node.Deps{Log: log, Registry: obs.NewRegistry()})
 	if err != nil {
@@ -161,38 +201,33 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 			}
 		}()
 	}
-	checked := false // from then on, the restore stops the old control plane
-	restored, err := raft.Restore(ctx, raft.RestoreOptions{
-		Dir: r.Raft.Dir, Diskless: r.Raft.Diskless, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: store, Bucket: r.BucketURL, Backup: backup, Logger: log,
+	restored, err := begin(raft.RestoreOptions{
+		Dir: r.Raft.Dir, Diskless: r.Raft.Diskless, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: store, Bucket: r.BucketURL, Logger: log,
 		AcceptGap: r.gap, OpenTable: dynamo.Open, WithoutTable: r.withoutTable,
 	}, func(ctx context.Context, read *raft.Restored) error {
-		checked = true
-		return errors.Join(r.checkShares(read.State), r.checkKey(ctx, key, read.Identity.ClusterID, read.Secrets))
+		return r.checkKey(ctx, key, read.Identity.ClusterID, read.Secrets)
 	})
-	if gap := (*journal.Gap)(nil); errors.As(err, &gap) {
-		return nil, fmt.Errorf("%w; everything that was acknowledged from there on would be lost. Keep any control node that still has its data directory, "+
-			"or bring the object back from a version or a copy, or accept the loss with --accept-gap", err)
-	}
-	if errors.As(err, new(*journal.TableError)) {
-		return nil, withTableAdvice(err, checked)
-	}
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if err = errors.Join(err, restored.Close()); err != nil {
-			err = fmt.Errorf("%w; the old control plane has been stopped for good, so run the restore again", err)
-		}
-	}()
-	report = &restoreReport{
-		Cluster: r.Cluster, ClusterID: restored.Identity.ClusterID, Incarnation: restored.Identity.Incarnation,
-		Taken: restored.Taken, MissingSeconds: restored.Missing.Seconds(), Gap: restored.Gap, Unindexed: []string{}, Missing: []string{},
-		WithoutTable: restored.WithoutTable, NotSeen: restored.Unread, backup: backup != nil,
+	if err := errors.Join(r.save(ctx, restored, key, report), restored.Close()); err != nil {
+		return nil, fmt.Errorf("%w; the old control plane has been stopped for good, so run the %s again", err, cmp.Or(report.Move, "restore"))
 	}
-	r.moveShares(ctx, restored.State, report)
-	restored.Origin.Copied = report.copied
+	return report, nil
+}
+
+// save completes a restore and its report.
+func (r *restoring) save(ctx context.Context, restored *raft.Restored, key *seal.Key, report *restoreReport) error {
+	report.Cluster, report.ClusterID, report.Incarnation = r.Cluster, restored.Identity.ClusterID, restored.Identity.Incarnation
+	report.Taken, report.MissingSeconds, report.Gap = restored.Taken, restored.Missing.Seconds(), restored.Gap
+	report.WithoutTable, report.NotSeen, report.Unindexed, report.Missing = restored.WithoutTable, restored.Unread, []string{}, []string{}
+	if report.Move == "" {
+		r.moveShares(ctx, restored.State, report)
+		restored.Origin.Copied = report.copied
+		leavePair(restored.State, report)
+	}
 	if err := r.compare(ctx, restored.State, report); err != nil {
-		return nil, err
+		return err
 	}
 	report.noteLosses(restored)
 	if len(report.Holes)+len(report.NotCompared) > 0 {
@@ -201,13 +236,25 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 	stats := restored.State.Stats()
 	report.Topics, report.IndexEntries = stats.Topics, stats.IndexEntries
 	if err := r.restoreAuthority(ctx, restored, key, report); err != nil {
-		return nil, err
+		return err
 	}
 	if err := restored.Save(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	report.Suspended, report.PeopleSuspended = restored.State.Suspension().GetGroups(), restored.State.Suspension().GetPeople()
-	return report, nil
+	return nil
+}
+
+// withLossAdvice says what to do about a journal or a table that lacks something. begun means that the old control plane may be stopped.
+func withLossAdvice(err error, begun bool) error {
+	if errors.As(err, new(*journal.Gap)) {
+		return fmt.Errorf("%w; everything that was acknowledged from there on would be lost. Keep any control node that still has its data directory, "+
+			"or bring the object back from a version or a copy, or accept the loss with --accept-gap", err)
+	}
+	if errors.As(err, new(*journal.TableError)) {
+		return withTableAdvice(err, begun)
+	}
+	return err
 }
 
 // withTableAdvice says what a restore would lose without the log's table, and what to do.

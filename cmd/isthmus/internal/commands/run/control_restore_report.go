@@ -41,6 +41,9 @@ type restoreReport struct {
 	Undone         []undoneChange   `json:"undone,omitempty"`
 	NotSeen        []string         `json:"not_seen,omitempty"` // what Holes and Undone may lack
 
+	Move     string `json:"move,omitempty"`     // switch or failover; empty for a restore
+	Unpaired string `json:"unpaired,omitempty"` // the bucket that is no longer the standby
+
 	Suspended       []string `json:"suspended,omitempty"` // groups
 	PeopleSuspended bool     `json:"people_suspended,omitempty"`
 
@@ -81,6 +84,8 @@ func (p *restoreReport) lost() string {
 		return "nothing"
 	case !p.earlier.IsZero():
 		return "what an earlier restore has lost, whose state was of " + p.earlier.Format(time.RFC3339)
+	case p.Move == moveFailover:
+		return after + ". When the old bucket answers again, isthmus recover lists those records"
 	case p.Gap != "":
 		return after + ", because " + p.Gap
 	case p.backup:
@@ -121,6 +126,9 @@ func (p *restoreReport) differences() (rows [][]any) {
 			rows = append(rows, []any{"", note})
 		}
 	}
+	if p.Unpaired != "" {
+		rows = append(rows, []any{"no standby", p.Unpaired + " has no copy of the moved shares: pair the cluster again with isthmus standby create"})
+	}
 	for _, u := range p.Undone {
 		rows = append(rows, u.row())
 	}
@@ -138,6 +146,9 @@ func (p *restoreReport) print(o *cli.Operator, r *restoring) error {
 		{"cluster", fmt.Sprintf("%s (%s), incarnation %d", p.Cluster, p.ClusterID, p.Incarnation)},
 		{"state", fmt.Sprintf("of %s, with %s and %d index entries", p.Taken.Format(time.RFC3339), words.Plural(int64(p.Topics), "topic"), p.IndexEntries)},
 		{"lost", p.lost()},
+	}
+	if p.Move != "" {
+		rows = append(rows, []any{"active bucket", r.BucketURL})
 	}
 	if len(p.Open) > 0 {
 		rows = append(rows, []any{"transactions", fmt.Sprintf("%d still open: their clients can commit them", len(p.Open))})
@@ -182,8 +193,12 @@ func (p *restoreReport) print(o *cli.Operator, r *restoring) error {
 	if r.Cluster != defaultControlConfig().Cluster {
 		start += " --cluster " + r.Cluster
 	}
-	rows = append(rows, []any{"start it with", start})
-	if r.Raft.Diskless {
+	if p.Move != "" {
+		rows = append(rows, []any{"control nodes", "those that wait at this bucket start by themselves. If there are none, start one:"}, []any{"", start})
+	} else {
+		rows = append(rows, []any{"start it with", start})
+	}
+	if r.Raft.Diskless && p.Move == "" {
 		rows = append(rows, []any{"", "and the other options that the nodes had, such as --log-table"})
 	}
 	if len(p.Suspended) > 0 || p.PeopleSuspended {

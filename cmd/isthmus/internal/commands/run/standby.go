@@ -13,5 +13,7 @@ func newStandby() *cobra.Command {
 		newStandbyCreate(),
 		newStandbyRun(),
 		newStandbyDelete(),
+		newStandbySwitch(),
+		newStandbyFailover(),
 	)
 }
