@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/sched"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 const (
@@ -141,7 +142,9 @@ func (s *stores) probe(ctx context.Context, share client.Share, role client.Shar
 	}
 	deps := accessDeps{Cluster: s.Cluster, Agent: s.Agent, Role: role.Role, Share: share.Name, Group: s.Group, KMSKey: share.KMSKey, Canaries: bucket}
 	if err = newAccess(bucket, deps).probeOnce(ctx); errors.Is(err, objstore.ErrNotFound) { // only who may read learns that
-		err = nil
+		if err = nil; share.KMSKey != "" { // nothing has used the key
+			err = canary.ErrUnmarked
+		}
 	}
 	return errors.Join(err, bucket.Close())
 }

@@ -53,6 +53,9 @@ func TestAnAgentTriesTheSecondBucketInEachRole(t *testing.T) {
 		return a.stores.probe(t.Context(), u.share, u.role)
 	}
 	keyed := client.BucketPlace{Bucket: "file://" + dir, KMSKey: "second"}
+	if err := try("fetch", keyed); !errors.Is(err, canary.ErrUnmarked) {
+		t.Errorf("a reader passes without having used the key: %v", err)
+	}
 	if err := errors.Join(try("jobs", keyed), try("fetch", keyed), try("produce", keyed)); err != nil {
 		t.Fatal(err)
 	}

@@ -76,7 +76,7 @@ func checkUnpair(p *controlpb.Pair, seen standbyReading, force bool) base.Status
 
 // StandbyPosition says whether the standby has what the caller has just taken away.
 func (s *standbyService) StandbyPosition(ctx context.Context, r *controlpb.StandbyPositionRequest) (*controlpb.StandbyPositionResponse, error) {
-	who, _, err := s.authorizePerson(ctx)
+	who, rights, err := s.authorizePerson(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,9 @@ func (s *standbyService) StandbyPosition(ctx context.Context, r *controlpb.Stand
 		if p == nil {
 			return
 		}
-		answer.Bucket, answer.Copied = place.Name(p.GetStandby().GetBucket()), t.standby.of(p).copied(p)
+		if answer.Bucket, answer.Copied = "the second region", t.standby.of(p).copied(p); rights.SeesAll() {
+			answer.Bucket = place.Name(p.GetStandby().GetBucket())
+		}
 		// Before the first whole copy there is no failover. So nothing waits for a region that is still lost.
 		if (p.GetCopied() || answer.GetCopied() > 0) && st.TookAway(who.Name(), since, visited) {
 			answer.Needed = s.node.Applied()

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -35,7 +36,11 @@ func (o *Operator) awaitingStandby(ctx context.Context, work func(context.Contex
 	late := o.Client.AwaitStandby(ctx, since, func(bucket string) { // also after an error, because a part may have been done
 		o.Note("waiting until the standby in %s has this, up to %v", bucket, Timeout)
 	})
-	if late != nil && errors.Is(err, ErrAnswered) { // which would hide the message
+	if late == nil {
+		return err
+	}
+	late = fmt.Errorf("%w\nA repeated command that changes nothing doesn't wait again, so its success says nothing about the standby", late)
+	if errors.Is(err, ErrAnswered) { // which would hide the message
 		return late
 	}
 	return errors.Join(err, late)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/finding"
 	"github.com/isthmusdata/isthmus/internal/objstore/place"
 )
@@ -39,7 +41,38 @@ func (r *Report) PairRemarks() []Remark {
 	if r.Pair.Ready {
 		x.Mark = MarkYes
 	}
+	if untried := r.untriedRoles(); len(untried) > 0 {
+		x.Text += fmt.Sprintf(" No running agent has tried the roles of %s at that bucket.", words.Some(untried))
+		if r.Pair.Ready {
+			x.Mark = MarkUnsure
+		}
+	}
 	return []Remark{x}
+}
+
+// untriedRoles returns the groups with an open bucket role that none of their agents could try: that of query engines, or of agents that
+// aren't running.
+func (r *Report) untriedRoles() (groups []string) {
+	if r.reach == nil {
+		return nil
+	}
+	runs := map[[2]string]bool{}
+	for _, a := range r.Agents {
+		for _, role := range a.Roles {
+			if runs[[2]string{a.Group, role}] = true; role == controlpb.RoleMirror {
+				runs[[2]string{a.Group, controlpb.RoleProduce}], runs[[2]string{a.Group, controlpb.RoleFetch}] = true, true
+			}
+		}
+	}
+	for _, s := range r.reach.Shares {
+		for _, x := range s.Roles {
+			if x.ARN != "" && !runs[[2]string{x.Group, x.Role}] && r.reach.Obstacle(x.Group, s.Name, x.Role) != reach.Closed {
+				groups = append(groups, x.Group)
+			}
+		}
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups)
 }
 
 // secondsOrSpan rounds seconds up, so that a loss never looks like none.

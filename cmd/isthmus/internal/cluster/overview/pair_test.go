@@ -1,8 +1,10 @@
 package overview
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/finding"
 )
@@ -20,5 +22,19 @@ func TestAStandbyHasATickOnlyIfItIsReady(t *testing.T) {
 		if x := r.PairRemarks()[0]; x.Mark+" "+x.Text != want {
 			t.Errorf("got %s %s, want %s", x.Mark, x.Text, want)
 		}
+	}
+}
+
+func TestRolesThatNobodyHasTriedGetNoTick(t *testing.T) {
+	roles := []client.ShareRole{
+		{Group: "lake", Role: "table", ARN: "arn:a"}, {Group: "nightly", Role: "fetch", ARN: "arn:b"}, {Group: "shop", Role: "produce", ARN: "arn:c"},
+	}
+	facts := reach.Facts{AccessConfig: client.AccessConfig{Shares: []client.Share{{Name: "default", Bucket: "s3://eu", Roles: roles}}}}
+	r := Report{
+		Pair: &client.StandbyStatus{Ready: true, LagMs: new(int64(0))}, Agents: []Agent{{Group: "shop", Roles: []string{"produce"}}}, reach: facts.Map(),
+	}
+	x := r.PairRemarks()[0]
+	if x.Mark != MarkUnsure || !strings.Contains(x.Text, "lake") || !strings.Contains(x.Text, "nightly") || strings.Contains(x.Text, "shop") {
+		t.Error(x)
 	}
 }

@@ -2,34 +2,47 @@ package root
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-func (r region) bucket() (url string) {
-	r.Control().Peek(func(st *control.State) { url, _ = st.BucketOf("default") })
-	return url
+// decode reads the JSON that a command prints.
+func (r region) decode(line string, into any) {
+	r.Helper()
+	_, stdout, stderr := command(r.T, append(strings.Fields(line), "--output", "json", "--control", r.ControlAddress())...)
+	if err := json.Unmarshal([]byte(stdout), into); err != nil {
+		r.Fatal(err, stderr)
+	}
 }
 
-// reportCopy reports that the standby has everything so far.
-func (r region) reportCopy() {
+func (r region) home() (s client.Share) {
+	r.decode("share describe default", &s)
+	return s
+}
+
+// reportCopy reports that the standby has the log up to an entry.
+func (r region) reportCopy(index uint64) {
 	r.Helper()
-	var status struct{ Applied uint64 }
-	_, stdout, _ := command(r.T, "control", "status", "--output", "json", "--control", r.ControlAddress())
-	if err := json.Unmarshal([]byte(stdout), &status); err != nil {
-		r.Fatal(err)
+	var id struct {
+		Cluster     string
+		ClusterID   string `json:"cluster_id"`
+		Incarnation uint32
 	}
-	id := r.Control().Identity()
-	x := &report.Report{ClusterID: id.ClusterID, Incarnation: id.Incarnation, Index: status.Applied, Rules: control.Rules}
-	r.Control().Peek(func(st *control.State) { x.Time, x.Standby = st.Time(), st.Pair().GetStandby().GetBucket() })
-	store, err := open.Open(r.Context(), r.bucket())
+	r.decode("status", &id)
+	x := &report.Report{
+		ClusterID: id.ClusterID, Incarnation: id.Incarnation, Standby: r.home().Standby.Bucket, Index: index, Time: 1 << 50, Rules: control.Rules,
+	}
+	store, err := open.Open(r.Context(), r.home().Bucket)
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -46,8 +59,8 @@ func TestAStandbyIsCreatedAndDeleted(t *testing.T) {
 	r.exits(2, "standby create nonsense")
 	r.exits(2, "standby create "+second+" --max-lag 1s", "--max-lag")
 	r.exits(2, "standby create "+second+" --share-bucket away", "SHARE=URL")
-	r.exits(1, "standby create "+r.bucket()+"/", "needs another bucket")
-	r.exits(1, "standby create "+other.bucket(), "belongs to another cluster")
+	r.exits(1, "standby create "+r.home().Bucket+"/", "needs another bucket")
+	r.exits(1, "standby create "+other.home().Bucket, "belongs to another cluster")
 	r.exits(0, "share create away --bucket "+away)
 	r.exits(1, "standby create "+second, "--share-bucket away=URL")
 
@@ -61,7 +74,7 @@ func TestAStandbyIsCreatedAndDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.exits(0, "apply --yes -f "+file)
-	r.exits(0, "share describe new", r.bucket())
+	r.exits(0, "share describe new", r.home().Bucket)
 	status := func() string {
 		_, stdout, _ := command(t, "status", "--control", r.ControlAddress())
 		return strings.Join(strings.Fields(stdout), " ")
@@ -69,30 +82,33 @@ func TestAStandbyIsCreatedAndDeleted(t *testing.T) {
 	if got := status(); !strings.Contains(got, "! A failover to") || !strings.Contains(got, "is not known to work") {
 		t.Errorf("without a copy: %s", got)
 	}
-	eventually.True(t, "status has a tick", func() bool { r.reportCopy(); return strings.Contains(status(), "✓ A failover to") })
-
+	const everything = 1 << 40
+	r.reportCopy(1)
+	eventually.True(t, "status knows of the copy", func() bool { return strings.Contains(status(), "would lose the last") })
 	r.exits(0, "topic create orders", "!waiting")
-	var code int
-	var stderr string
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		code, _, stderr = command(t, "topic", "delete", "orders", "--yes", "--control", r.ControlAddress())
-	}()
-	eventually.True(t, "the deletion ends", func() bool {
-		select {
-		case <-done:
-			return true
-		default:
-			r.reportCopy()
-			return false
-		}
-	})
-	if code != 0 {
-		t.Errorf("exit code %d: %s", code, stderr)
+	deletion, notes := New(), &onWaiting{do: func() { r.reportCopy(everything) }}
+	deletion.SetArgs([]string{"topic", "delete", "orders", "--yes", "--control", r.ControlAddress()})
+	deletion.SetOut(io.Discard)
+	deletion.SetErr(notes)
+	if err := deletion.ExecuteContext(t.Context()); err != nil || !notes.done.Load() {
+		t.Errorf("the deletion has waited: %v, and ends with %v", notes.done.Load(), err)
 	}
+	eventually.True(t, "status has a tick", func() bool { r.reportCopy(everything); return strings.Contains(status(), "✓ A failover to") })
 
 	r.exits(0, "standby delete", "delete the cluster's objects in")
 	r.exits(0, "standby delete", "has no standby")
 	r.exits(0, create) // its earlier copy
+}
+
+// onWaiting is a command's standard error. It does something when the command says that it waits for the standby.
+type onWaiting struct {
+	do   func()
+	done atomic.Bool
+}
+
+func (w *onWaiting) Write(b []byte) (int, error) {
+	if strings.Contains(string(b), "waiting until the standby") && !w.done.Swap(true) {
+		w.do()
+	}
+	return len(b), nil
 }
