@@ -219,7 +219,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 114
+	const known = 117
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {

@@ -73,6 +73,7 @@ var usualFlags = map[string]string{
 	"mirror alter":       "from where keep drop hash keep-rest envelope remove-filter dry-run history trim freshness retention yes",
 	"mirror create":      "from share where keep drop hash keep-rest envelope dry-run start new-topics group print yes",
 	"request approve":    "until note mirror where keep drop hash keep-rest print yes",
+	"standby create":     "kms-key share-bucket share-kms-key max-lag yes print output",
 	"share role":         "group access bucket-role principal print yes",
 }
 

@@ -15,6 +15,7 @@ import (
 // Completions says what a shell offers for the arguments and flags of this family.
 var Completions = cli.Completions{
 	Arguments: map[string]cobra.CompletionFunc{
+		"BUCKET":       cli.Freely,
 		"FILE":         cli.AnyFile,
 		"FILE|URL":     cli.AnyFile,
 		"GROUP":        cli.Asked(suspendedGroups),
