@@ -23,7 +23,7 @@ func TestAnAgentNeverReturnsToAnOlderIncarnation(t *testing.T) {
 		must(t, err)
 		must(t, next.deps.Store.PutNew(t.Context(), o.Key, [][]byte{body}, objstore.Sum([][]byte{body})))
 	}
-	must(t, os.CopyFS(AuthorityDir(next.config.Raft.Dir), os.DirFS(AuthorityDir(old.config.Raft.Dir))))
+	must(t, os.Symlink(AuthorityDir(old.config.Raft.Dir), AuthorityDir(next.config.Raft.Dir)))
 	next.restoreFromACopy()
 	a := next.agent("a", "fetch")
 
