@@ -148,7 +148,7 @@ show_failure() {
   grep -E '^ *(--- )?FAIL|^make.*\*\*\*' "$logs/$1.log" || true
   # What a failed test has said stands far above its end, before the logs of its servers.
   grep -oP '^ *--- FAIL: \K\w+' "$logs/$1.log" | sort -u | head -n 5 | while read -r name; do
-    for file in $(git grep -l "^func $name(" -- '*_test.go'); do grep -A 2 -F " ${file##*/}:" "$logs/$1.log" | tail -n 24; done
+    for file in $(git grep -l "^func $name(" -- '*_test.go'); do grep -A 2 -P " \Q${file##*/}\E:\d+: (?!log of )" "$logs/$1.log" | tail -n 24; done
   done || true
   grep -m 1 -A 24 'WARNING: DATA RACE' "$logs/$1.log" || true # every test that was running fails, and their logs bury the cause
 }

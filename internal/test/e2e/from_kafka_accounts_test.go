@@ -104,7 +104,8 @@ func allowingAll(action string) policy.Document {
 	return policy.Document{Version: policy.Version, Statement: []policy.Statement{{Effect: "Allow", Action: policy.Strings{action}, Resource: policy.Strings{"*"}}}}
 }
 
-func startShopCloud(t *testing.T, dir string, nodes int) *shopCloud {
+// newShopCloud returns a cloud whose control nodes don't run yet.
+func newShopCloud(t *testing.T, dir string, nodes int) *shopCloud {
 	t.Helper()
 	c := &shopCloud{World: standin.New(standin.Options{}), t: t, admins: map[string]aws.Credentials{}, nodes: newNodes(t, nodes)}
 	server := httptest.NewServer(c.World)
@@ -117,19 +118,34 @@ func startShopCloud(t *testing.T, dir string, nodes int) *shopCloud {
 		*x = newTerminal(t, dir).with("AWS_REGION="+shopRegion, "AWS_ENDPOINT_URL="+c.url, "ISTHMUS_STS_ENDPOINT="+c.url).as(c.admins[account])
 	}
 	c.Bucket(shopAccount, shopBucket)
-	var addresses []string
+	return c
+}
+
+func startShopCloud(t *testing.T, dir string, nodes int) *shopCloud {
+	t.Helper()
+	c := newShopCloud(t, dir, nodes)
 	for _, n := range c.nodes {
 		args := n.args(fmt.Sprintf("'s3://%s?endpoint=%s&region=%s'", shopBucket, c.url, shopRegion), "--peers", peersOf(c.nodes), "--cluster", "main", "--sts-regions", shopRegion)
-		n.process, addresses = c.shop.start("isthmus "+strings.Join(args, " ")), append(addresses, n.address)
+		n.process = c.shop.start("isthmus " + strings.Join(args, " "))
 	}
 	for _, n := range c.nodes {
 		ready(t, "control node "+n.id, n.http)
 	}
+	c.signIn("--data-dir " + c.nodes[0].dir)
+	return c
+}
+
+// signIn makes the shop's admin one of the cluster. authority has the flags with which admin-cert finds the cluster's.
+func (c *shopCloud) signIn(authority string) {
+	c.t.Helper()
+	var addresses []string
+	for _, n := range c.nodes {
+		addresses = append(addresses, n.address)
+	}
 	c.shop = c.shop.with("ISTHMUS_CONTROL=" + strings.Join(addresses, ","))
 	c.shop.run("isthmus binding create admin --admin --login open --arn " + c.UserARN(shopAccount, "admin"))
-	c.shop.run("isthmus control admin-cert --name ada --out admin --data-dir " + c.nodes[0].dir)
+	c.shop.run("isthmus control admin-cert --name ada --out admin " + authority)
 	c.shop = c.shop.with("ISTHMUS_CONTROL_CA=admin/ca.crt", "ISTHMUS_LOGIN=aws-sigv4")
-	return c
 }
 
 func (x terminal) as(keys aws.Credentials) terminal {
@@ -150,10 +166,15 @@ func (c *shopCloud) assume(with aws.Credentials, role, group string) aws.Credent
 // machineOf returns a terminal of the shop with a role that may only assume others.
 func (c *shopCloud) machineOf(group string) terminal {
 	c.t.Helper()
+	return c.machineWith(group, allowingAll("sts:AssumeRole"))
+}
+
+func (c *shopCloud) machineWith(group string, permission policy.Document) terminal {
+	c.t.Helper()
 	trust := policy.Document{Version: policy.Version, Statement: []policy.Statement{{
 		Effect: "Allow", Action: policy.Strings{"sts:AssumeRole"}, Principal: &policy.Principal{AWS: policy.Strings{c.UserARN(shopAccount, "admin")}},
 	}}}
-	return c.shop.as(c.assume(c.admins[shopAccount], c.Role(shopAccount, "isthmus-agent-"+group, trust, allowingAll("sts:AssumeRole")), group))
+	return c.shop.as(c.assume(c.admins[shopAccount], c.Role(shopAccount, "isthmus-agent-"+group, trust, permission), group))
 }
 
 // addRoles lets a group write and read the bucket of a share.

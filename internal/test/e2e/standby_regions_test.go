@@ -167,7 +167,7 @@ func registerOrder(t *testing.T, url, text string) (id int) {
 	return id
 }
 
-// standby is a cluster whose operator follows docs/operate/failover.md.
+// standby is a cluster whose operator follows docs/operate/failover-mirrors.md.
 type standby struct {
 	*shopCloud
 	page    string
@@ -180,7 +180,7 @@ type standby struct {
 // startStandby runs the runbook until the first mirrors exist.
 func startStandby(t *testing.T, eu *firstRegion) *standby {
 	t.Helper()
-	page, err := os.ReadFile(root + "/docs/operate/failover.md")
+	page, err := os.ReadFile(root + "/docs/operate/failover-mirrors.md")
 	succeeds(t, err)
 	s := &standby{page: string(page), eu: eu}
 	s.shopCloud, s.machine = startOrdersCloud(t, "standby")

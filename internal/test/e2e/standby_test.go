@@ -25,7 +25,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// TestStandbyOfIsthmus runs the commands of docs/operate/failover.md as they are written. The first cluster is killed under load.
+// TestStandbyOfIsthmus runs the commands of docs/operate/failover-mirrors.md as they are written. The first cluster is killed under load.
 // The standby then loses its agent and restarts its control plane, so only its log tells the failover of the last contact.
 func TestStandbyOfIsthmus(t *testing.T) {
 	t.Parallel()
@@ -244,21 +244,8 @@ func (o *outage) getsEUBack(t *testing.T) {
 		p := o.describe("orders").Partitions
 		return p[0].Late > 0 && p[1].Late > 0
 	})
-	lines, appended := o.section("When the old region returns", 3), 0
-	described := o.enter(lines[:2]...)
-	o.eu.cut() // so the schema of the last lost orders can't arrive yet
-	for text := range strings.Lines(described) {
-		if text = strings.TrimSpace(text); strings.HasPrefix(text, "isthmus consume") {
-			o.shop.run(strings.Replace(text, "KAFKA:9092", brokers(o.eu.brokers), 1))
-			appended++
-		}
-	}
-	if appended != shopPartitions {
-		t.Errorf("describe prints %d commands", appended)
-	}
-	o.shows(lines[2].Text, "nothing was changed: records in orders need schemas")
-	o.eu.heal(t)
-	o.enter(lines[2])
+	lines := o.section("When the old region returns", 4)
+	o.enter(lines[0], lines[1], lines[2], lines[2], lines[3]) // nothing may be appended twice
 	last := o.till.orders(1)
 	writeManually(t, o.apps, last...)
 	lost := slices.DeleteFunc(slices.Clone(o.atEU), func(r *kgo.Record) bool { return slices.Contains(o.kept, r) })

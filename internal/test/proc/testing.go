@@ -29,7 +29,7 @@ func start(t testing.TB, p *Process, cmd *exec.Cmd) *Process {
 	t.Cleanup(func() {
 		p.Kill()
 		if t.Failed() && p.Log != "" {
-			t.Logf("%s:\n%s", p, p.Tail(12_000))
+			t.Logf("log of %s:\n%s", p, p.Tail(12_000)) // scripts/steps.sh tells it from the failure by these words
 		}
 	})
 	return p

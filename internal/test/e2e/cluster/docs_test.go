@@ -44,7 +44,7 @@ func TestCommandsOfTheDocs(t *testing.T) {
 	for _, page := range pages {
 		own := []string{
 			schemasPage, mirrorsPage, "docs/use/from-kafka.md", "docs/use/guests.md", "docs/start/two-accounts.md", "docs/operate/aws.md",
-			"docs/operate/failover.md", gettingStarted,
+			"docs/operate/failover.md", "docs/operate/failover-mirrors.md", gettingStarted,
 		}
 		if strings.HasPrefix(page, "examples/") || slices.Contains(own, page) {
 			continue // each sets up a cluster of its own, and has its own test

@@ -183,3 +183,13 @@ func TestPlaygroundsGreetingWorks(t *testing.T) {
 		t.Errorf("%d commands were run of\n%s", r.followed, greeting)
 	}
 }
+
+// TestAPlaygroundShowsASwitch runs the commands that it prints, as far as the first switch.
+func TestAPlaygroundShowsASwitch(t *testing.T) {
+	t.Parallel()
+	p, d := play(t, "--standby"), newDesk(t)
+	commands := regexp.MustCompile(`(?m)^  (?:echo hello \| )?isthmus (.*)`).FindAllStringSubmatch(p.stdout.String(), -1)
+	d.types("hello\n", commands[0][1], 0)
+	d.runs(commands[2][1], "nothing")
+	d.runs(commands[3][1], "hello")
+}

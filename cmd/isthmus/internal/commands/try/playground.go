@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/play"
@@ -49,6 +50,8 @@ clients can write and read only what you allow with isthmus grant create. The pl
 
 With --user all clients must log in, as they would in production. It prints their settings.
 
+With --standby it runs a cluster in two regions instead, as several processes, so that you can try isthmus standby switch.
+
 In a container, listen on all addresses, and use --advertise to tell clients where the published port is.
 
 With --listen agents on other machines can join over TLS. It prints the command for one agent. All
@@ -57,6 +60,7 @@ machines must reach the bucket, so name it with --bucket s3://...`,
   isthmus playground --accounts shop,analytics,ads
   isthmus playground --dir ./play --groups shop,analytics,ads
   isthmus playground --user alice
+  isthmus playground --standby
   isthmus playground --source prod=prod.yaml
   isthmus playground --kafka 0.0.0.0:9092 --insecure --advertise localhost
   isthmus playground --dir ./play --bucket s3://my-bucket/play --listen 0.0.0.0:7400`,
@@ -76,9 +80,15 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 	f.StringVar(&p.advertise, "advertise", "", "HOST by which others reach this machine, or HOST:PORT if Kafka clients use another port than that of --kafka; default: a name or address of this machine")
 	f.BoolVar(&p.insecure, "insecure", false, "allow Kafka clients and SQL engines on other machines to connect in plain text")
 	f.Var(&p.registry, p.registry.Flag, cli.RegistryUsage)
+	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) { // ISTHMUS_STANDBY is meant for a control node
+		f.BoolVar(&p.standby, "standby", false, "run a cluster with a standby, and print the commands of a switch")
+	})
 	p.user.addFlags(f)
 	cli.AddConfigFlags(cmd)
 	cmd.RunE = cli.Configured(func(cmd *cobra.Command) error {
+		if p.standby {
+			return runRegions(cmd, p.kafka)
+		}
 		return runPlayground(cmd, p)
 	})
 	return cmd
@@ -87,7 +97,7 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 // playground holds the options of a playground.
 type playground struct {
 	dir, bucket, kafka, catalog, http, listen, advertise string
-	insecure                                             bool
+	insecure, standby                                    bool
 	groups, accounts, sources                            []string
 	user                                                 firstUser
 	registry                                             cli.SecretURL
