@@ -321,6 +321,14 @@ groups:
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusstandbybehind
           summary: A failover to cluster {{ $labels.isthmus_cluster }} would lose more than its limit allows.
+      - alert: IsthmusStandbyNotReady
+        expr: max by (isthmus_cluster) (isthmus_control_findings{kind="pair"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusstandbynotready
+          summary: A failover of cluster {{ $labels.isthmus_cluster }} would fail, lose too much or leave a group behind, or the last one has left late records.
       - alert: IsthmusErasureOverdue
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="erasure"}) > 0
         for: 5m

@@ -170,6 +170,7 @@ var rules = map[string][]rule{
 		{"alter subject {literal}: {ours}", "changed the subject {1}: {2}", ""},
 		{"delete {ours} of subject {literal}", "deleted {1} of the subject {2}", ""},
 		{"purge {ours} of subject {literal}", "deleted {1} of the subject {2} permanently", ""},
+		{"copy compatibility {name} of registry {name} to subject {literal}", "copied the compatibility {1} from the registry {2} to the subject {3}", ""},
 		{"copy schema {number} of registry {name} to topic {name}", "copied the schema {1} from the registry {2} to the topic {3}", ""},
 		{"derive schema {number} for mirror {name}", "derived the schema {1} for the filter of the mirror {2}", ""},
 		{"alter the schemas of topic {name}: {ours}", "changed the settings for schemas of the topic {1}: {2}", ""},

@@ -104,6 +104,7 @@ func TestSentences(t *testing.T) {
 		{"topic", `mirror new topics eu/* as * in share s: group g`, `let new topics eu/* get mirrors named * in the share s, with “group g”`},
 		{"topic", `ignore new topics eu/*`, `removed the pattern for new topics eu/*`},
 		{"topic", `import positions into mirror m: consumer group "a b"`, `imported the positions of the consumer group “a b” in m from Kafka`},
+		{"topic", `copy compatibility FULL of registry corp to subject "t-value"`, "copied the compatibility FULL from the registry corp to the subject t-value"},
 		{"topic", "copy schema 7 of registry corp to topic t", "copied the schema 7 from the registry corp to the topic t"},
 		{"topic", "alter the schemas of topic t: contract true", "changed the settings for schemas of the topic t: contract true"},
 		{"fetch", "of other topics", "read 1,200 records (2.0 KiB) of other topics"},
@@ -219,7 +220,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 117
+	const known = 118
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {

@@ -13,7 +13,7 @@ var Completions = cli.Completions{
 		"iam msk-policy --topic": cli.Freely,
 		"iam policy --cloud":     cli.OneOf("aws", "gcp", "azure"),
 		"iam policy --output":    cli.OneOf("json", "hcl", "sh"),
-		"iam policy --role":      cli.OneOf("produce", "fetch", "jobs", "table", "control", "issuer"),
+		"iam policy --role":      cli.OneOf("produce", "fetch", "jobs", "table", "control", "standby", "issuer"),
 		"iam simulate --context": cli.Freely,
 		"policy":                 cli.AnyFile,
 		"resource-policy":        cli.AnyFile,
@@ -25,6 +25,6 @@ var Completions = cli.Completions{
 	Free: []string{
 		"action", "allow-role", "assume-role", "azure-audience", "break-glass", "catalog-role", "data-role", "decrypt-role", "encrypt-role",
 		"google-audience", "google-id", "log-table", "member", "msk", "network-account", "org-id", "other-role-arn", "pin-writer", "recovery-role", "resource",
-		"role-arn", "share-key", "source-vpce",
+		"role-arn", "share-key", "source-vpce", "standby-bucket", "standby-kms-key", "standby-prefix", "standby-region",
 	},
 }
