@@ -56,6 +56,7 @@ func TestStandbyRecover(t *testing.T) {
 		t.Fatal(err)
 	}
 	records("produce", "events", "--value", "late")
+	time.Sleep(2 * time.Second) // within a second of the deletion, other commands would wait for the copy too
 	p.isthmus("topic", "create", "orders", "--partitions", "2")
 	p.isthmus("schema", "add", "orders", schema)
 	records("produce", "orders", "--partition", "1", "--schema", "latest", "--value", `{"id": 7}`)

@@ -5,7 +5,6 @@ package cluster
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -51,12 +50,10 @@ func TestLateRecordsOfKafkaArriveOnce(t *testing.T) {
 	d.types("", "recover totals --discard", 1, "--yes")
 	d.runs("recover totals --discard --yes", "discarded")
 
-	killed := exec.CommandContext(t.Context(), programPath(), "recover", "orders", "--source", "prod="+file, "--control", standby.control, "--brokers", standby.kafka)
-	if err := killed.Start(); err != nil {
-		t.Fatal(err)
-	}
-	eventually.True(t, "the first batch is appended", func() bool { return d.runs("consume orders -p 0") != "" })
-	t.Log("the first run has ended with:", killed.Process.Kill(), killed.Wait())
+	killed := d.begin(nil, "", strings.Fields("recover orders"+source)...)
+	eventually.True(t, "the first batch is appended", func() bool { return d.runs("consume orders -p 0") != "" || killed.Exited() })
+	killed.Kill()
+	t.Log("the first run has said:", killed.stdout.String(), killed.stderr.String())
 	d.runs("recover *"+source, "accounts is compacted")
 	d.runs("recover orders fresh"+source, "orders has no late records")
 	for command, want := range map[string]string{

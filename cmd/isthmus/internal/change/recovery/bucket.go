@@ -113,7 +113,11 @@ func (t *oldTopic) Read(ctx context.Context, index int32, from, end int64, each 
 		Plan: func(_ context.Context, q segment.PlanQuery) (segment.PartitionPlan, error) {
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			return t.state.Plan(q.Partition, q.Offset, q.MaxBytes), nil
+			plan := t.state.Plan(q.Partition, q.Offset, q.MaxBytes)
+			for i := range plan.Locations {
+				plan.Locations[i].Encryption = plan.Locations[i].ForReader()
+			}
+			return plan, nil
 		},
 		Get: func(ctx context.Context, o segment.Object, position, length int64) ([]byte, error) {
 			return t.store.GetRange(ctx, segment.Key(t.state.Meta().Cluster, o), position, length)
