@@ -18,6 +18,8 @@ module "producers" {
   roles           = ["produce"]
   shares          = module.bucket.agent_config["prod"]
   later_shares_of = [local.production]
+  standby_region  = local.second_region
+  waiting         = local.first_waits
 
   later_shares_path    = var.role_path
   permissions_boundary = lookup(var.permissions_boundary, "production", null)
@@ -61,6 +63,8 @@ module "consumers" {
   roles           = ["fetch"]
   shares          = module.bucket.agent_config["analytics"]
   later_shares_of = [local.production]
+  standby_region  = local.second_region
+  waiting         = local.first_waits
 
   later_shares_path    = var.role_path
   permissions_boundary = lookup(var.permissions_boundary, "analytics", null)
@@ -105,6 +109,8 @@ module "maintenance" {
   roles           = ["jobs"]
   shares          = module.bucket.agent_config["maintenance"]
   later_shares_of = [local.production]
+  standby_region  = local.second_region
+  waiting         = local.first_waits
 
   later_shares_path    = var.role_path
   permissions_boundary = lookup(var.permissions_boundary, "production", null)
@@ -140,6 +146,8 @@ module "mirror" {
   cluster_id      = local.cluster
   roles           = ["mirror"]
   later_shares_of = [local.production]
+  standby_region  = local.second_region
+  waiting         = local.first_waits
 
   later_shares_path    = var.role_path
   permissions_boundary = lookup(var.permissions_boundary, "production", null)

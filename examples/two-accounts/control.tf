@@ -34,6 +34,8 @@ module "control_plane" {
   metrics            = { cidrs = var.metrics_cidrs.production }
   alarm              = local.alarm
   notice_webhook     = var.notice_webhook
+  pair               = local.pair
+  waiting            = local.first_waits
 
   platform           = local.on_ec2 ? "ec2" : "ecs-fargate"
   image              = var.image
@@ -66,9 +68,9 @@ module "control_plane" {
     supported_regions  = var.analytics_region == null ? null : [var.region, var.analytics_region]
   }
 
-  recovery_role_arns         = var.recovery_role_arns
+  recovery_role_arns         = concat(var.recovery_role_arns, local.standby_node_roles) # for the key's replica
   multi_region_secrets_key   = var.secrets_key.multi_region
-  secrets_key_replica_region = var.secrets_key.replica_region
+  secrets_key_replica_region = local.second_region == null ? var.secrets_key.replica_region : local.second_region
   deletion_protection        = var.deletion_protection
   delete_records             = var.delete_records
 

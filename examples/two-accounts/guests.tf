@@ -43,6 +43,7 @@ module "guests" {
   cluster_id      = local.cluster
   roles           = ["fetch"]
   later_shares_of = [local.production]
+  waiting         = local.first_waits
 
   later_shares_path    = var.role_path
   permissions_boundary = lookup(var.permissions_boundary, "production", null)

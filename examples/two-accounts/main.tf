@@ -124,10 +124,10 @@ module "bucket" {
   store_access = true
   control_plane = {
     account_id       = local.production
-    source_role_arns = ["${local.iam}:${local.production}:role/isthmus-${local.cluster}-node"]
+    source_role_arns = concat(["${local.iam}:${local.production}:role/isthmus-${local.cluster}-node"], local.standby_node_roles)
   }
 
-  recovery_role_arns  = var.recovery_role_arns
+  recovery_role_arns  = concat(var.recovery_role_arns, local.copying_roles)
   deletion_protection = var.deletion_protection
   delete_records      = var.delete_records
 

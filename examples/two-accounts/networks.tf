@@ -70,6 +70,7 @@ module "production_network" {
   services = setsubtract(concat(
     local.services,
     ["kms"],
+    local.standby_s3,
     local.has_log_table ? ["dynamodb"] : [],
     var.control_on_ec2 == null ? [] : ["ssm", "ssmmessages"],
     contains(keys(var.tls), "prod") || length(local.source_secrets) + length(var.guests) > 0 ? ["secretsmanager"] : [],
@@ -89,6 +90,7 @@ module "analytics_network" {
   services = setsubtract(concat(
     local.services,
     local.services_across_regions,
+    local.standby_s3,
     contains(keys(var.tls), "analytics") ? ["secretsmanager"] : [],
   ), var.without_endpoints.analytics.services)
 }

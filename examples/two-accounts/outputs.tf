@@ -41,8 +41,8 @@ output "analytics_client_security_group_id" {
 output "clients" {
   description = "By account, what go run ./client needs to start a task."
   value = {
-    production = merge(module.producers.client_tasks, { profile = var.production_profile, role = lookup(var.assume_role, "production", null) })
-    analytics  = merge(module.consumers.client_tasks, { profile = var.analytics_profile, role = lookup(var.assume_role, "analytics", null) })
+    production = merge(local.client_tasks.production, { profile = var.production_profile, role = lookup(var.assume_role, "production", null) })
+    analytics  = merge(local.client_tasks.analytics, { profile = var.analytics_profile, role = lookup(var.assume_role, "analytics", null) })
   }
 }
 
@@ -77,7 +77,7 @@ output "log_table_arn" {
 }
 
 output "secrets_key_replica_arn" {
-  description = "The --secrets-key for a restore in another region; null without a replica_region in secrets_key."
+  description = "The --secrets-key for a restore in another region; null without a second region or a replica_region in secrets_key."
   value       = module.control_plane.secrets_key_replica_arn
 }
 

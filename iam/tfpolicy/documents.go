@@ -173,6 +173,10 @@ func Documents() ([]byte, error) {
 			m.add("session", options, d, err)
 		}
 	}
+	for bits := range 4 {
+		d, err := policy.Permission(iam.Standby, layout(bits&2 != 0, bits&1 != 0))
+		m.add("permission", append([]string{string(iam.Standby)}, named(bits, "kms", "multipart")...), d, err)
+	}
 	for _, mode := range []policy.Mode{policy.ByCondition, policy.ByARN} {
 		for bits := range 8 {
 			s := policy.TrustSpec{Mode: mode, Principals: []string{trusted}, ExternalID: external, Group: group}

@@ -67,8 +67,8 @@ func tasksAreAccepted(t *testing.T, isthmus, example, block string) {
 			applied(t, isthmus, rules)
 		}
 	}
-	if found["control"] != 1 || found["agent"] < 2 || found["access"] != 1 {
-		t.Errorf("found %v, want a control plane, its access config, and groups of agents", found)
+	if regions := 1 + found["standby"]; found["control"] != regions || found["agent"] < 2*regions || found["access"] != regions {
+		t.Errorf("found %v, want in each region a control plane, its access config, and groups of agents", found)
 	}
 }
 

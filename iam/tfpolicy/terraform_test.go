@@ -113,10 +113,10 @@ func cases() map[string]inputs {
 	all := map[string]inputs{}
 	for _, partition := range policy.Partitions() {
 		p, _ := awsregion.PartitionByID(partition)
-		for i, role := range iam.Roles() {
+		for i, role := range append(iam.Roles(), iam.Standby) {
 			for bits := range 32 {
-				if partition != "aws" && bits%5 != 0 {
-					continue // a partition changes only names
+				if (partition != "aws" || role == iam.Standby) && bits%5 != 0 {
+					continue // a partition changes only names, and standby only one document
 				}
 				on := func(bit int) bool { return bits&(1<<bit) != 0 }
 				in := inputs{
@@ -183,8 +183,10 @@ func (in inputs) documents(t *testing.T) map[string]string {
 	}
 	d, err := policy.Permission(iam.Role(in.Role), l)
 	add("permission_json", d, err)
-	d, err = policy.Session(iam.Role(in.Role), l)
-	add("session_json", d, err)
+	if iam.Role(in.Role) != iam.Standby {
+		d, err = policy.Session(iam.Role(in.Role), l)
+		add("session_json", d, err)
+	}
 	trust := policy.TrustSpec{
 		Mode: policy.Mode(in.Mode), Principals: in.Trusted, ExternalID: in.ExternalID, Group: in.Group, OrgID: in.Org, SourceVPCEs: in.VPCEs,
 		AllowSessionTags: in.Tags, GoogleIDs: in.GoogleIDs, GoogleAudience: in.GoogleAudience, AzureIdentities: in.Azure, AzureAudience: in.AzureAudience,
@@ -269,6 +271,7 @@ func TestExamplesAreAccepted(t *testing.T) {
 		tasksAreAccepted(t, isthmus, "two-accounts", "one_apply")
 		tasksAreAccepted(t, isthmus, "two-accounts", "a_guest")
 	})
+	t.Run("two-regions", func(t *testing.T) { tasksAreAccepted(t, isthmus, "two-regions", "a_second_region") })
 	for example, block := range map[string]string{
 		"cross-account": "with_a_table", "cross-region": "access_config", "single-account-two-vpcs": "access_config", "two-clouds": "access_config",
 	} {

@@ -68,7 +68,7 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{twoAccounts + "regions.tf", `zone         = ""`, `zone = "auto"`},
 	}},
 	{name: "no-health-check", step: "wrong pin", reason: "an apply with a wrong pin has succeeded", edits: []edit{
-		{modules + "agent-group/ecs.tf", "7481/startupz", "7481/healthz"},
+		{modules + "agent-group/ecs.tf", "7481${local.health_path}", "7481/healthz"},
 	}},
 	{name: "no-waiting", step: "wrong pin", reason: "an apply with a wrong pin has succeeded", edits: []edit{
 		{modules + "agent-group/ecs.tf", "= var.wait_for_agents", "= false"},
@@ -116,7 +116,7 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{modules + "control-plane/log-table.tf", `"dynamodb:Scan", `, ""},
 	}},
 	{name: "no-recovery", step: "restore", reason: "the recovery role can't restore", edits: []edit{
-		{twoAccounts + "control.tf", "= var.recovery_role_arns", "= []"},
+		{twoAccounts + "control.tf", "= concat(var.recovery_role_arns, ", "= concat("},
 	}},
 	{name: "apply-drops-roles", before: "partner", step: "mirror", reason: "the export has lost", edits: []edit{
 		{accessFile, "isNewEntry(&f.shares, entry) && ", ""},

@@ -41,10 +41,10 @@ resource "aws_vpc_security_group_egress_rule" "clouds" {
 }
 
 resource "aws_iam_role_policy" "azure" {
-  count = var.azure_tokens ? 1 : 0
+  count = var.azure_tokens ? local.own_role : 0
 
   name = "isthmus-azure"
-  role = aws_iam_role.agent.name
+  role = aws_iam_role.agent[0].name
 
   policy = jsonencode({
     Version = "2012-10-17"

@@ -84,7 +84,7 @@ resource "aws_ecs_task_definition" "agent" {
   network_mode             = "awsvpc"
   cpu                      = tostring(var.cpu)
   memory                   = tostring(var.memory)
-  task_role_arn            = aws_iam_role.agent.arn
+  task_role_arn            = local.role_arn
   execution_role_arn       = aws_iam_role.start[0].arn
   tags                     = local.tags
 
@@ -111,7 +111,7 @@ resource "aws_ecs_task_definition" "agent" {
     )
     # It passes once the agent has been ready. /readyz would let ECS stop all agents while the control plane is down.
     healthCheck = {
-      command     = ["CMD", "/usr/local/bin/isthmus", "health", "--http", "http://127.0.0.1:7481/startupz"]
+      command     = ["CMD", "/usr/local/bin/isthmus", "health", "--http", "http://127.0.0.1:7481${local.health_path}"]
       interval    = 10
       timeout     = 6
       retries     = 3

@@ -91,7 +91,7 @@ resource "aws_vpc_endpoint" "iam" {
       Condition = { ArnEquals = { "aws:PrincipalArn" = concat(
         flatten([for s in var.shares : [for role, arn in s.role_arns : arn if role == "jobs"]]),
         lookup(local.later, "jobs", []),
-        var.credentials == "ambient" ? [aws_iam_role.agent.arn] : [],
+        var.credentials == "ambient" ? [local.role_arn] : [],
       ) } }
     }]
   })

@@ -196,7 +196,7 @@ resource "aws_lb_target_group" "kafka" {
   health_check {
     protocol          = "HTTP"
     port              = local.health_port
-    path              = "/startupz"
+    path              = local.health_path
     interval          = 10
     healthy_threshold = 2
   }

@@ -18,6 +18,10 @@ locals {
   assumed  = flatten([for s in var.shares : [for role, arn in s.role_arns : arn if contains(local.access, role)]])
   buckets  = [for s in var.shares : s.bucket]
 
+  own_role    = var.standby_of == null ? 1 : 0
+  role_arn    = var.standby_of == null ? aws_iam_role.agent[0].arn : var.standby_of.source_role_arn
+  health_path = var.waiting ? "/healthz" : "/startupz"
+
   # Roles that commands create for later shares. Their trust policies decide who may assume them.
   later = {
     for access in local.access : access => [
@@ -62,6 +66,8 @@ module "policy" {
 
 # The name is agreed on in advance: the bucket's account names it in its trust policies before the role exists.
 resource "aws_iam_role" "agent" {
+  count = local.own_role
+
   name                 = local.name
   description          = "isthmus: agents of group ${var.name} of cluster ${var.cluster_id}"
   path                 = var.role_path
@@ -80,15 +86,19 @@ resource "aws_iam_role" "agent" {
       # AWS refuses a policy with "Condition": null, so the key is there only with a value.
       { for key, value in { Condition = {
         StringEquals = { "aws:SourceAccount" = data.aws_caller_identity.this.account_id }
-        ArnLike      = { "aws:SourceArn" = "arn:${data.aws_partition.this.partition}:ecs:${local.region}:${data.aws_caller_identity.this.account_id}:*" }
+        ArnLike = { "aws:SourceArn" = [
+          for region in compact([local.region, var.standby_region]) : "arn:${data.aws_partition.this.partition}:ecs:${region}:${data.aws_caller_identity.this.account_id}:*"
+        ] }
       } } : key => value if local.fargate },
     )]
   })
 }
 
 resource "aws_iam_role_policy" "agent" {
+  count = local.own_role
+
   name   = "isthmus"
-  role   = aws_iam_role.agent.name
+  role   = aws_iam_role.agent[0].name
   policy = local.source_policy
 
   lifecycle {
@@ -112,7 +122,7 @@ resource "aws_iam_instance_profile" "agent" {
 
   name = local.name
   path = var.role_path
-  role = aws_iam_role.agent.name
+  role = aws_iam_role.agent[0].name
   tags = local.tags
 }
 
@@ -124,7 +134,7 @@ resource "aws_eks_pod_identity_association" "agent" {
   cluster_name         = var.eks.cluster
   namespace            = var.eks.namespace
   service_account      = var.eks.service_account
-  role_arn             = aws_iam_role.agent.arn
+  role_arn             = local.role_arn
   disable_session_tags = true
   tags                 = local.tags
 

@@ -1,6 +1,6 @@
 output "source_role_arn" {
   description = "ARN of the role that agents run as, which the bucket's roles trust and bindings match."
-  value       = aws_iam_role.agent.arn
+  value       = local.role_arn
 }
 
 output "security_group_id" {

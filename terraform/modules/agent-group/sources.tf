@@ -26,10 +26,10 @@ resource "aws_iam_role_policy" "source_secrets" {
 
 # The policy of isthmus iam msk-policy.
 resource "aws_iam_role_policy" "msk" {
-  for_each = var.msk
+  for_each = var.standby_of == null ? var.msk : {}
 
   name = "isthmus-msk-${each.key}"
-  role = aws_iam_role.agent.name
+  role = aws_iam_role.agent[0].name
   policy = jsonencode({
     Version = "2012-10-17"
     Statement = [

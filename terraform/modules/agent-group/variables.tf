@@ -652,3 +652,31 @@ variable "tags" {
     error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }
+
+variable "standby_region" {
+  description = "For ecs-fargate: the second region of a pair, whose tasks may run as the agents' role too."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.standby_region == null || can(regex("^[a-z]{2,}(-[a-z]+)+-[0-9]+$", var.standby_region))
+    error_message = "standby_region is a region of AWS, such as eu-central-1."
+  }
+}
+
+variable "standby_of" {
+  description = "For ecs-fargate in the second region of a pair: the source_role_arn of the same group in the first. Agents run as that role, so bindings and bucket roles admit them. It needs another role_name, for the other resources."
+  type        = object({ source_role_arn = string })
+  default     = null
+
+  validation {
+    condition     = var.standby_of == null || can(regex("^arn:[a-z-]+:iam::[0-9]{12}:role/", var.standby_of.source_role_arn))
+    error_message = "source_role_arn is the ARN of a role."
+  }
+}
+
+variable "waiting" {
+  description = "For ecs-fargate: whether the cluster runs in the other region of its pair. Agents then can't log in, so ECS checks only that they run."
+  type        = bool
+  default     = false
+}

@@ -155,13 +155,13 @@ module "guard" {
   share_key_arns = values(local.share_key_arns)
 
   # Without a break-glass role, nobody could undo these denials, so the policy is not created.
-  data_role_arns        = var.data_plane_only && length(var.break_glass_role_arns) > 0 ? concat(values(local.role_arns), values(local.table_role_arns)) : []
+  data_role_arns        = var.data_plane_only && length(var.break_glass_role_arns) > 0 ? concat(values(local.role_arns), values(local.table_role_arns), [for r in local.first_roles : r.arn if r.role != "control"]) : []
   network_accounts      = var.deny_outside_network ? var.network_accounts : []
   break_glass_role_arns = var.break_glass_role_arns
   recovery_role_arns    = var.recovery_role_arns
   role_path             = var.role_path
   listed_roles_only     = var.listed_roles_only
-  pin_writer_arns       = local.control_arns
+  pin_writer_arns       = concat(local.control_arns, [for r in local.first_roles : r.arn if r.role == "control"])
 }
 
 resource "aws_s3_bucket_policy" "this" {
@@ -224,10 +224,15 @@ module "key" {
 
   key_deletable     = local.deletable
   listed_roles_only = var.listed_roles_only
-  encrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "fetch" && !contains(keys(var.share_kms), r.share)], local.control_arns)
+  encrypt_role_arns = concat(
+    [for k, r in local.roles : local.role_arns[k] if r.role != "fetch" && !contains(keys(var.share_kms), r.share)],
+    [for r in local.first_roles : r.arn if !contains(["fetch", "table"], r.role)],
+    local.control_arns,
+  )
   decrypt_role_arns = concat(
     [for k, r in local.roles : local.role_arns[k] if r.role != "produce" && !contains(keys(var.share_kms), r.share)],
     [for k, r in local.table_roles : local.table_role_arns[k] if !contains(keys(var.share_kms), r.share)],
+    [for r in local.first_roles : r.arn if r.role != "produce"],
     local.control_arns,
   )
 }

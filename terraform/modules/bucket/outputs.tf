@@ -94,11 +94,11 @@ output "bindings_yaml" {
 }
 
 output "access" {
-  description = "What module control-plane takes as access: the hash of the stored access config; null without store_access."
-  value       = var.store_access ? { hash = "sha256:${sha256(local.access_file)}" } : null
+  description = "What module control-plane takes as access: the hash of the stored access config; null if none is stored."
+  value       = local.stores_access ? { hash = "sha256:${sha256(local.access_file)}" } : null
 
   # Agents use these as soon as the file is applied.
-  depends_on = [aws_s3_object.access, aws_s3_object.canary, aws_s3_object.outside, aws_iam_role_policy.this]
+  depends_on = [aws_s3_object.access, aws_s3_object.canary, aws_s3_object.outside, aws_iam_role_policy.standby, aws_iam_role_policy.this]
 }
 
 output "agent_config" {
@@ -115,4 +115,17 @@ output "agent_config" {
       }
     }
   }
+}
+
+output "for_standby" {
+  description = "What the second bucket of a pair takes as standby_of."
+  value       = { roles = local.own_roles, access_files = [for _ in terraform_data.issued : local.access_file], has_share_kms = length(var.share_kms) > 0 }
+}
+
+output "copying" {
+  description = "The bucket's URL, and what isthmus standby run may do in it: an entry of pair in module control-plane."
+  value       = { url = "s3://${var.name}?region=${local.region}", policy_json = module.copying.permission_json }
+
+  # As for control_role_arn.
+  depends_on = [aws_s3_bucket_policy.this, aws_s3_bucket_server_side_encryption_configuration.this, aws_s3_bucket_versioning.this]
 }

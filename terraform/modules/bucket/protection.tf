@@ -22,6 +22,7 @@ resource "terraform_data" "protection" {
     aws_iam_role.this,
     aws_iam_role_policy.control,
     aws_iam_role_policy.revoked,
+    aws_iam_role_policy.standby,
     aws_iam_role_policy.table,
     aws_iam_role_policy.table_revoked,
     aws_iam_role_policy.this,

@@ -11,7 +11,11 @@ module "joined" {
 
 locals {
   access_rules = concat(module.joined[*].bindings_yaml, [yamlencode(local.access_config)])[0]
-  access_file  = one([for issued in terraform_data.issued : "issued: \"${issued.output}\"\n${local.access_rules}"])
+
+  # Both buckets of a pair have the same file, so the cluster's access doesn't depend on which is active.
+  first_access_files = var.standby_of == null ? [] : var.standby_of.access_files
+  stores_access      = var.store_access || length(local.first_access_files) > 0
+  access_file        = concat(local.first_access_files, [for issued in terraform_data.issued : "issued: \"${issued.output}\"\n${local.access_rules}"], [null])[0]
 }
 
 # The time of the last change. A leader ignores a file that is older than the one that the cluster has.
@@ -27,7 +31,7 @@ resource "terraform_data" "issued" {
 }
 
 resource "aws_s3_object" "access" {
-  count = var.store_access ? 1 : 0
+  count = local.stores_access ? 1 : 0
 
   bucket                 = local.bucket
   region                 = var.region
@@ -41,7 +45,7 @@ resource "aws_s3_object" "access" {
 
   lifecycle {
     precondition {
-      condition     = var.control_plane != null
+      condition     = var.control_plane != null || var.standby_of != null
       error_message = "store_access needs control_plane, whose role reads the file."
     }
   }

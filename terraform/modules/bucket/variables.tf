@@ -428,3 +428,18 @@ variable "delete_records" {
   type        = bool
   default     = false
 }
+
+variable "standby_of" {
+  description = "Makes this the second bucket of a pair: the output for_standby of the first. It then gets that bucket's roles and stored access config. null: a bucket of its own."
+  type = object({
+    roles         = map(object({ name = string, arn = string, role = string, group = string, share = optional(string, "default"), tables = optional(list(map(string)), []) }))
+    access_files  = list(string)
+    has_share_kms = bool
+  })
+  default = null
+
+  validation {
+    condition     = !try(var.standby_of.has_share_kms, false)
+    error_message = "The first bucket has share_kms, but the second would encrypt all shares with one key. This module can't create such a pair."
+  }
+}

@@ -84,7 +84,7 @@ resource "aws_iam_role_policy" "status" {
 }
 
 resource "aws_cloudwatch_log_metric_filter" "status" {
-  for_each = toset(var.alarm == null ? [] : concat(["problem", "expiry", "silent"], var.create_log_table ? ["log-table"] : []))
+  for_each = toset(var.alarm == null ? [] : concat(["problem", "expiry"], var.waiting ? [] : ["silent"], var.create_log_table ? ["log-table"] : []))
 
   name           = each.key
   log_group_name = aws_cloudwatch_log_group.status[0].name

@@ -64,7 +64,7 @@ resource "aws_ecs_cluster" "this" {
 resource "aws_iam_role" "start" {
   count = local.on_fargate
 
-  name                 = "${local.name}-node-start"
+  name                 = "${local.role_name}-start"
   description          = "isthmus: starts the control nodes of cluster ${var.cluster_id}"
   path                 = var.role_path
   permissions_boundary = var.permissions_boundary

@@ -16,6 +16,8 @@ locals {
   tags = merge(var.tags, { "isthmus:cluster" = var.cluster_id, Name = "isthmus-${var.cluster_id}-control" })
   port = 7400
 
+  role_name = var.standby ? "${local.name}-standby-node" : "${local.name}-node" # IAM has no regions
+
   own_account = { StringEquals = { "aws:SourceAccount" = data.aws_caller_identity.this.account_id } }
 
   data_dir = "/var/lib/isthmus"
@@ -65,6 +67,7 @@ locals {
     length(var.issuer_keys) == 0 ? {} : { oidc-jwks = [for issuer, url in var.issuer_keys : "${issuer}=${url}"] },
     var.sts_endpoint == null ? {} : { sts-endpoint = var.sts_endpoint },
     var.issue_bucket_tokens ? { issue-bucket-tokens = true } : {},
+    var.standby ? { standby = true } : {},
     var.publish_pin ? { publish-pin = true } : {},
     var.metrics == null ? {} : { metrics = "0.0.0.0:${var.metrics.port}" },
     local.console_config,
@@ -73,7 +76,7 @@ locals {
 }
 
 resource "aws_iam_role" "this" {
-  name                 = "${local.name}-node"
+  name                 = local.role_name
   description          = "isthmus: the control plane of cluster ${var.cluster_id}"
   path                 = var.role_path
   permissions_boundary = var.permissions_boundary

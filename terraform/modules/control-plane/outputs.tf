@@ -73,7 +73,7 @@ output "security_group_id" {
 
 output "source_role_arn" {
   description = "ARN of the role that the control node runs as: module bucket's control_plane trusts it."
-  value       = "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:role${var.role_path}${local.name}-node"
+  value       = "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:role${var.role_path}${local.role_name}"
 }
 
 output "control_yaml" {

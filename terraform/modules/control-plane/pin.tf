@@ -5,7 +5,7 @@ locals {
 }
 
 data "aws_s3_object" "pin" {
-  count = var.publish_pin || var.access != null ? 1 : 0
+  count = var.publish_pin || local.checks_access ? 1 : 0
 
   region = try(regex("[?&]region=([^&]+)", var.bucket_url)[0], null)
   bucket = local.bucket.name

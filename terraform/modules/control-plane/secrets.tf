@@ -8,7 +8,7 @@ locals {
   key_account        = { AWS = "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:root" }
 
   # aws:PrincipalArn has the path of a role, so one that is named without a path may have any.
-  recovery_roles = flatten([for a in var.recovery_role_arns : length(split("/", a)) == 2 ? [a, replace(a, "/[/]/", "/*/")] : [a]])
+  recovery_roles = flatten([[for a in var.recovery_role_arns : length(split("/", a)) == 2 ? [a, replace(a, "/[/]/", "/*/")] : [a]], local.copying_arns])
 
   # Whoever uses the key can make an operator's certificate, so its administrators can't without changing this policy.
   # In a key's policy, the resource * is that key.

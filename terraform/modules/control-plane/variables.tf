@@ -627,3 +627,26 @@ variable "tags" {
     error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }
+
+variable "pair" {
+  description = "For ecs-fargate: the outputs copying of the two buckets of a pair. isthmus standby run then runs beside the nodes, as the role isthmus-CLUSTER-standby, which must be among recovery_role_arns of both buckets."
+  type        = list(object({ url = string, policy_json = string }))
+  default     = []
+
+  validation {
+    condition     = contains([0, 2], length(var.pair))
+    error_message = "pair has two buckets."
+  }
+}
+
+variable "standby" {
+  description = "Whether these are the nodes of a pair's second region. They never begin a new cluster, and run as the role isthmus-CLUSTER-standby-node."
+  type        = bool
+  default     = false
+}
+
+variable "waiting" {
+  description = "Whether the cluster runs in the other region of its pair. An apply then expects no leader's report here, and silence raises no alarm."
+  type        = bool
+  default     = false
+}

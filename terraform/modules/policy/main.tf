@@ -105,7 +105,7 @@ locals {
   # A policy is null if the identities that it is about are not set.
   asked = {
     permission = true
-    session    = true
+    session    = var.role != "standby" # nobody assumes that role
     trust      = length(var.trusted_role_arns) > 0
     bucket     = true
     key        = length(var.encrypt_role_arns) + length(var.decrypt_role_arns) + length(var.recovery_role_arns) > 0

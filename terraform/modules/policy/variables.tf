@@ -63,13 +63,13 @@ variable "group" {
 }
 
 variable "role" {
-  description = "What the role is for: produce, fetch, jobs or control."
+  description = "What the role is for: produce, fetch, jobs, control or standby."
   type        = string
   default     = "produce"
 
   validation {
-    condition     = contains(["produce", "fetch", "jobs", "control"], var.role)
-    error_message = "role is one of produce, fetch, jobs, control."
+    condition     = contains(["produce", "fetch", "jobs", "control", "standby"], var.role)
+    error_message = "role is one of produce, fetch, jobs, control, standby."
   }
 }
 

@@ -134,7 +134,7 @@ func TestStructure(t *testing.T) {
 // TestProvidersArePinned: a new major version of a provider may remove arguments, so no module takes one that it wasn't checked with.
 func TestProvidersArePinned(t *testing.T) {
 	want := map[string]string{"aws": ">= 6.0, < 7.0", "google": ">= 6.0, < 8.0", "azurerm": ">= 4.9, < 5.0"}
-	newer := map[string]string{"two-accounts": ">= 6.46, < 7.0"} // it relies on how the provider waits for a deployment
+	newer := map[string]string{"two-accounts": ">= 6.46, < 7.0", "two-regions": ">= 6.46, < 7.0"} // they rely on how the provider waits for a deployment
 	for _, m := range modules(t) {
 		for _, b := range m.blocks {
 			if b.Type != "resource" && b.Type != "data" && b.Type != "provider" {

@@ -149,7 +149,7 @@ run "jobs_beside_another_group" {
   }
 
   assert {
-    condition     = jsondecode(aws_iam_role_policy.agent.policy).Statement[0].Resource == ["arn:aws:iam::222222222222:role/isthmus-main-orders-maintenance-jobs"]
+    condition     = jsondecode(aws_iam_role_policy.agent[0].policy).Statement[0].Resource == ["arn:aws:iam::222222222222:role/isthmus-main-orders-maintenance-jobs"]
     error_message = "Agents may assume the share's role for jobs, and no other."
   }
   assert {
@@ -175,7 +175,7 @@ run "tokens_of_the_control_plane" {
   }
 
   assert {
-    condition     = yamldecode(output.agent_yaml).credentials == "issued" && jsondecode(aws_iam_role_policy.agent.policy).Statement[0].Resource == ["arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce"]
+    condition     = yamldecode(output.agent_yaml).credentials == "issued" && jsondecode(aws_iam_role_policy.agent[0].policy).Statement[0].Resource == ["arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce"]
     error_message = "Agents ask the control plane for tokens, and still assume roles for shares at S3."
   }
 }
@@ -234,7 +234,7 @@ run "login_tokens_with_shares_at_s3" {
   }
 
   assert {
-    condition     = jsondecode(aws_iam_role_policy.agent.policy).Statement[*].Sid == ["AssumeBucketRoles", "LoginToken"]
+    condition     = jsondecode(aws_iam_role_policy.agent[0].policy).Statement[*].Sid == ["AssumeBucketRoles", "LoginToken"]
     error_message = "Agents assume their roles, and get tokens to log in."
   }
 }
@@ -249,7 +249,7 @@ run "login_tokens_without_shares_at_s3" {
   }
 
   assert {
-    condition     = [for s in jsondecode(aws_iam_role_policy.agent.policy).Statement : [s.Sid, s.Condition["ForAllValues:StringEquals"]["sts:IdentityTokenAudience"][0]]] == [["LoginToken", "isthmus:main"]]
+    condition     = [for s in jsondecode(aws_iam_role_policy.agent[0].policy).Statement : [s.Sid, s.Condition["ForAllValues:StringEquals"]["sts:IdentityTokenAudience"][0]]] == [["LoginToken", "isthmus:main"]]
     error_message = "Agents get tokens to log in, and assume no roles."
   }
 }
@@ -373,7 +373,7 @@ run "no_shares_at_s3" {
   }
 
   assert {
-    condition     = [for s in jsondecode(aws_iam_role_policy.agent.policy).Statement : s.Action] == [["sts:GetCallerIdentity"]]
+    condition     = [for s in jsondecode(aws_iam_role_policy.agent[0].policy).Statement : s.Action] == [["sts:GetCallerIdentity"]]
     error_message = "Agents assume no roles, and have no access to S3."
   }
   assert {

@@ -58,7 +58,7 @@ run "defaults" {
     error_message = "Tasks name their architecture."
   }
   assert {
-    condition     = length(aws_vpc_security_group_ingress_rule.vpc) + length(aws_security_group.client) == 0 && strcontains(aws_vpc_endpoint.s3[0].policy, "acme-main") && !strcontains(aws_iam_role_policy.agent.policy, "*")
+    condition     = length(aws_vpc_security_group_ingress_rule.vpc) + length(aws_security_group.client) == 0 && strcontains(aws_vpc_endpoint.s3[0].policy, "acme-main") && !strcontains(aws_iam_role_policy.agent[0].policy, "*")
     error_message = "Nothing is open unless asked for."
   }
   assert {
@@ -91,7 +91,7 @@ run "opened" {
     error_message = "The endpoints serve all ranges of the VPC, and all buckets."
   }
   assert {
-    condition     = contains(jsondecode(aws_iam_role_policy.agent.policy).Statement[0].Resource, "arn:aws:iam::111111111111:role/isthmus-main-*-prod-produce")
+    condition     = contains(jsondecode(aws_iam_role_policy.agent[0].policy).Statement[0].Resource, "arn:aws:iam::111111111111:role/isthmus-main-*-prod-produce")
     error_message = "Agents may assume the roles of later shares."
   }
   assert {
@@ -107,7 +107,7 @@ run "opened" {
     error_message = "Scrapers reach the metrics."
   }
   assert {
-    condition     = [for e in jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].environment : e.value if e.name == "ISTHMUS_ZONE"] == ["a"] && [for e in jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].environment : e.value if e.name == "ISTHMUS_CONTROL_PIN"] == ["sha256:0b"] && aws_iam_role.agent.name == "isthmus-test-prod"
+    condition     = [for e in jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].environment : e.value if e.name == "ISTHMUS_ZONE"] == ["a"] && [for e in jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].environment : e.value if e.name == "ISTHMUS_CONTROL_PIN"] == ["sha256:0b"] && aws_iam_role.agent[0].name == "isthmus-test-prod"
     error_message = "Options and the role's name replace the module's own."
   }
   assert {
@@ -125,7 +125,7 @@ run "mirror_without_shares" {
   }
 
   assert {
-    condition     = jsondecode(aws_iam_role_policy.agent.policy).Statement[0].Resource == [for access in ["fetch", "produce"] : "arn:aws:iam::111111111111:role/isthmus-main-*-prod-${access}"]
+    condition     = jsondecode(aws_iam_role_policy.agent[0].policy).Statement[0].Resource == [for access in ["fetch", "produce"] : "arn:aws:iam::111111111111:role/isthmus-main-*-prod-${access}"]
     error_message = "A mirror may read and write later shares."
   }
 }
@@ -183,4 +183,34 @@ run "clients_from_everywhere" {
   }
 
   expect_failures = [var.kafka_client_cidrs]
+}
+
+run "the_first_region_of_a_pair" {
+  command = plan
+  variables {
+    standby_region = "eu-central-1"
+  }
+
+  assert {
+    condition     = [for a in jsondecode(aws_iam_role.agent[0].assume_role_policy).Statement[0].Condition.ArnLike["aws:SourceArn"] : split(":", a)[3]] == ["eu-west-1", "eu-central-1"]
+    error_message = "Tasks of both regions may run as the role."
+  }
+}
+
+run "the_second_region_waits" {
+  command = plan
+  variables {
+    standby_of = { source_role_arn = "arn:aws:iam::222222222222:role/isthmus-agent-prod" }
+    role_name  = "isthmus-standby-prod"
+    waiting    = true
+  }
+
+  assert {
+    condition     = length(aws_iam_role.agent) == 0 && aws_ecs_task_definition.agent[0].task_role_arn == var.standby_of.source_role_arn
+    error_message = "Agents run as the first region's role."
+  }
+  assert {
+    condition     = endswith(jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].healthCheck.command[4], "/healthz")
+    error_message = "ECS keeps agents that can't log in."
+  }
 }

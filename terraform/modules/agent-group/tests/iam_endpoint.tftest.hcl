@@ -98,7 +98,7 @@ run "on_machines_with_their_own_role" {
     error_message = "The endpoint is in the given subnets, and the output names it."
   }
   assert {
-    condition     = contains(jsondecode(aws_vpc_endpoint.iam[0].policy).Statement[0].Condition.ArnEquals["aws:PrincipalArn"], aws_iam_role.agent.arn)
+    condition     = contains(jsondecode(aws_vpc_endpoint.iam[0].policy).Statement[0].Condition.ArnEquals["aws:PrincipalArn"], aws_iam_role.agent[0].arn)
     error_message = "The agents' own role passes."
   }
 }

@@ -124,3 +124,46 @@ run "misspelt_attribute_of_a_group" {
   }
   expect_failures = [var.groups]
 }
+
+run "the_second_bucket_of_a_pair" {
+  command = apply
+  variables {
+    name       = "acme-standby"
+    groups     = {}
+    jobs_group = null
+    kms        = { create = true }
+    standby_of = run.a_reader.for_standby
+  }
+
+  assert {
+    condition     = length(aws_iam_role.this) + length(aws_iam_role.table) == 0 && keys(aws_iam_role_policy.standby) == ["lake/table/orders", "maintenance/jobs/orders", "prod/produce/orders"]
+    error_message = "The first bucket's roles get a policy each, and no role is created."
+  }
+  assert {
+    condition     = strcontains(aws_iam_role_policy.standby["lake/table/orders"].policy, "acme-standby/main/tables/orders/paid/") && !strcontains(aws_iam_role_policy.standby["lake/table/orders"].policy, "/data/")
+    error_message = "A reader of tables gets only its tables."
+  }
+  assert {
+    condition = { for s in jsondecode(aws_kms_key.this[0].policy).Statement : s.Sid => [for a in s.Condition.ArnEquals["aws:PrincipalArn"] : basename(a)] if endswith(s.Sid, "cryptThroughS3") } == {
+      EncryptThroughS3 = ["isthmus-main-orders-maintenance-jobs", "isthmus-main-orders-prod-produce"]
+      DecryptThroughS3 = ["isthmus-main-orders-lake-table", "isthmus-main-orders-maintenance-jobs"]
+    }
+    error_message = "Each role may use the key as it may use the first bucket's."
+  }
+}
+
+run "a_second_bucket_with_groups" {
+  command = plan
+  variables {
+    standby_of = run.a_reader.for_standby
+  }
+  expect_failures = [aws_iam_role_policy.standby]
+}
+
+run "a_pair_with_keys_of_shares" {
+  command = plan
+  variables {
+    standby_of = { roles = {}, access_files = [], has_share_kms = true }
+  }
+  expect_failures = [var.standby_of]
+}

@@ -1,0 +1,1 @@
+../two-accounts/image.tf

@@ -1,0 +1,1 @@
+../two-accounts/outputs.tf

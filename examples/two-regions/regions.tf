@@ -1,0 +1,1 @@
+../two-accounts/regions.tf
