@@ -118,6 +118,8 @@ func (last standbyAttempt) next(s settings, now time.Time, err error) standbyAtt
 	return standbyAttempt{settings: s, fault: failing.Reason(err), pause: min(2*last.pause, standbyRetryMax), at: now}
 }
 
+var errNothingToRead = errors.New("its marker isn't there yet, which an agent with the role jobs writes and isthmus standby run copies")
+
 // probe tries a bucket at S3, or a local one, with a session of its own. A worker's probe is the canary that readers need there.
 func (s *stores) probe(ctx context.Context, share client.Share, role client.ShareRole) error {
 	ctx, cancel := context.WithTimeout(ctx, accessProbeTimeout)
@@ -141,10 +143,13 @@ func (s *stores) probe(ctx context.Context, share client.Share, role client.Shar
 		return errors.Join(putCanary(ctx, bucket, s.Cluster, share), bucket.Close())
 	}
 	deps := accessDeps{Cluster: s.Cluster, Agent: s.Agent, Role: role.Role, Share: share.Name, Group: s.Group, KMSKey: share.KMSKey, Canaries: bucket}
-	if err = newAccess(bucket, deps).probeOnce(ctx); errors.Is(err, objstore.ErrNotFound) { // only who may read learns that
+	switch err = newAccess(bucket, deps).probeOnce(ctx); {
+	case errors.Is(err, objstore.ErrNotFound): // only who may read learns that
 		if err = nil; share.KMSKey != "" { // nothing has used the key
 			err = canary.ErrUnmarked
 		}
+	case err != nil && canary.Hidden(err):
+		err = errNothingToRead
 	}
 	return errors.Join(err, bucket.Close())
 }

@@ -91,7 +91,7 @@ func startTwoRegions(t *testing.T) *twoRegions {
 	c.Bucket(shopAccount, second)
 	properties(t, filepath.Join(c.shop.dir, "key"), strings.Repeat("0123456789", 5))
 	const url = "s3://%s?endpoint=%s&region=" + shopRegion
-	c.shop = c.shop.with("EU="+fmt.Sprintf(url, shopBucket, c.url), "US="+fmt.Sprintf(url, second, "http://"+r.toUS.Address), "KEY=key")
+	c.shop = c.shop.with("EU="+fmt.Sprintf(url, shopBucket, c.url), "US="+fmt.Sprintf(url, second, "http://"+r.toUS.Address), "KEY=key", "ISTHMUS_CLUSTER=main")
 	r.startNode(c.nodes[0], `isthmus control --diskless --bucket "$EU" --secrets-key "$KEY"`)
 	ready(t, "the first control node", c.nodes[0].http)
 	permission, err := policy.Permission(iam.Standby, policy.Layout{Bucket: shopBucket, Cluster: "main", Standby: policy.Place{Bucket: second}})
@@ -104,10 +104,15 @@ func startTwoRegions(t *testing.T) *twoRegions {
 	c.shop.run("isthmus apply -f access.yaml")
 	r.apps = c.startApps("")
 	c.shop.run("isthmus topic create orders --share orders --partitions 1")
-	export := c.machineOf("export")
-	c.shop.run("isthmus binding create export --group export --roles mirror --arn " + c.RoleARN(shopAccount, "isthmus-agent-export"))
-	c.shop.run("isthmus grant create --group export --share orders --access read")
-	export.agent("isthmus agent --group export --roles mirror")
+	for _, x := range []struct{ group, role, may, grant string }{
+		{"export", "mirror", "sts:AssumeRole", "--share orders --access read"},
+		{"workers", "jobs", "s3:*", "--share '*' --access jobs"},
+	} {
+		machine := c.machineWith(x.group, allowingAll(x.may))
+		c.shop.run(fmt.Sprintf("isthmus binding create %s --group %[1]s --roles %s --arn %s", x.group, x.role, c.RoleARN(shopAccount, "isthmus-agent-"+x.group)))
+		c.shop.run("isthmus grant create --group " + x.group + " " + x.grant)
+		machine.agent("isthmus agent --group " + x.group + " --roles " + x.role)
+	}
 	return r
 }
 
@@ -123,8 +128,8 @@ func (r *twoRegions) invite() {
 	r.acme = followWith(t, []*agent{r.partner.agent("isthmus agent --config agent.yaml")}, []string{"orders-for-acme"})
 
 	guest, machine := &agent{kafka: freeport.Of(t)}, r.machineOf("lab")
-	r.shop.run("isthmus invite create lab --guest " + guest.kafka + " --topic orders --yes")
-	machine.agent("isthmus agent --config lab-agent.yaml --kafka " + guest.kafka)
+	r.shop.run("isthmus invite create lab --guest " + guest.kafka + " --agents " + shopAccount + " --topic orders --yes")
+	machine.agent("-u ISTHMUS_CONTROL_CA isthmus agent --config lab-agent.yaml --kafka " + guest.kafka) // the file has the pin
 	settings, err := os.ReadFile(filepath.Join(r.shop.dir, "lab.librdkafka.conf"))
 	succeeds(t, err)
 	password := regexp.MustCompile(`sasl.password=(.*)`).FindSubmatch(settings)[1]

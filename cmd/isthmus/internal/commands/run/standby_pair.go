@@ -234,7 +234,7 @@ func printPair(ctx context.Context, o *cli.Operator, cluster string) error {
 		Services []string `json:"services"`
 	}{active, second, w.Pair.GetMaxLagMs(), []string{
 		"isthmus standby run --buckets " + shell.Quote(active+","+second) + common,
-		"isthmus control --diskless --bucket " + shell.Quote(second) + common,
+		"isthmus control --diskless --standby --bucket " + shell.Quote(second) + common,
 	}}
 	if o.JSON {
 		return o.Print(result, "", nil)
