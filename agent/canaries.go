@@ -77,5 +77,5 @@ func putCanary(ctx context.Context, store objstore.Putter, cluster string, share
 
 // surelyUses reports whether the agent uses a share in one of its roles. Otherwise the group's grants there may be for its other roles.
 func (a *Agent) surelyUses(share client.Share, role string) bool {
-	return !share.Unasked && (a.stores.roleOf(share, role).ARN != "" || len(a.config.Roles) == 1 || a.stores.isOpen(share.Name, role))
+	return !share.Unasked && (a.stores.roleOf(share, role).ARN != "" || len(a.config.bucketRoles()) == 1 || a.stores.isOpen(share.Name, role))
 }

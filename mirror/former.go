@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/sched"
@@ -55,13 +57,15 @@ func (s *FormerSource) Bounds(index int32) (start, stable int64) {
 
 // Read shows the batches with the committed records between two offsets to each, with their first offsets. They may have further records.
 func (s *FormerSource) Read(ctx context.Context, index int32, from, end int64, each func(b record.Batch, base int64) error) error {
-	const attempts = 5 // with an empty answer, which Kafka gives while it waits for tiered storage or a quota
+	const attempts = 5 // with a passing error, or an empty answer, which Kafka gives while it waits for tiered storage or a quota
 	for empty := 0; from < end; {
+		next := from
 		got, err := s.fetchAt(ctx, int(index), from)
-		if err != nil {
-			return err
+		if err == nil {
+			next, err = rows.EachBatch(got, from, func(b record.Batch) error { return each(b, b.BaseOffset()) })
+		} else if kerr.IsRetriable(err) && empty+1 < attempts {
+			err = nil
 		}
-		next, err := rows.EachBatch(got, from, func(b record.Batch) error { return each(b, b.BaseOffset()) })
 		if err != nil {
 			return err
 		}

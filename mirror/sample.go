@@ -98,7 +98,7 @@ func (s *sample) fetchAt(ctx context.Context, index int, from int64) (*kmsg.Fetc
 	}
 	got := &resp.Topics[0].Partitions[0]
 	if got.ErrorCode != 0 {
-		return nil, fmt.Errorf("a fetch of topic %s fails with %s", s.name, kerr.TypedErrorForCode(got.ErrorCode).Message)
+		return nil, fmt.Errorf("a fetch of topic %s fails with %w", s.name, kerr.ErrorForCode(got.ErrorCode))
 	}
 	return got, nil
 }

@@ -13,8 +13,8 @@ import (
 
 // stateCompilers are the packages of the program that mention a type which leads to control.State.
 var stateCompilers = []string{
-	"cmd/isthmus/internal/change/reconcile", "cmd/isthmus/internal/commands/run", "control", "control/node", "control/raft", "control/server",
-	"control/standby", "control/tunnel",
+	"cmd/isthmus/internal/change/reconcile", "cmd/isthmus/internal/change/recovery", "cmd/isthmus/internal/commands/run", "control", "control/node",
+	"control/raft", "control/server", "control/standby", "control/tunnel",
 }
 
 // maxTrees is how many kinds of B-trees one package may compile. Each kind has over a hundred functions.

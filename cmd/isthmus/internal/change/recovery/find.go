@@ -21,7 +21,7 @@ type Found struct {
 	Forks     []*controlpb.Fork
 	Unknown   error // why there may be more
 
-	old map[uint32]*old // by incarnation
+	open map[uint32]func(context.Context, *Run) error // by incarnation. With the states themselves, callers would compile their maps again
 }
 
 // Find compares this cluster with its watched sources at Kafka, and with the old bucket of its pair.
@@ -38,7 +38,7 @@ func Find(o *cli.Operator) (f Found, _ error) {
 	}); err != nil {
 		return f, err
 	}
-	f = Found{ClusterID: today.GetClusterId(), Topics: today.GetTopics(), old: map[uint32]*old{}}
+	f = Found{ClusterID: today.GetClusterId(), Topics: today.GetTopics(), open: map[uint32]func(context.Context, *Run) error{}}
 	for _, fault := range today.GetFaults() {
 		f.Unknown = errors.Join(f.Unknown, fmt.Errorf("there may be more late records at %s", fault))
 	}
@@ -59,7 +59,7 @@ func (f *Found) addOld(o *cli.Operator, pair *controlpb.Pair, today *controlpb.L
 	if x == nil || err != nil {
 		return err
 	}
-	f.old[fork.GetIncarnation()], f.Changes = x, append(f.Changes, x.Changes...)
+	f.open[fork.GetIncarnation()], f.Changes = x.open, append(f.Changes, x.Changes...)
 	for some := range slices.Chunk(x.Topics, 100) {
 		if err := o.Within(func(ctx context.Context) error {
 			described, err := o.Client.ListLate(ctx, some...)
@@ -74,7 +74,7 @@ func (f *Found) addOld(o *cli.Operator, pair *controlpb.Pair, today *controlpb.L
 
 // Open prepares a run to read a topic that was found in the old bucket.
 func (f *Found) Open(ctx context.Context, r *Run) error {
-	return f.old[r.Late.GetOrigin().GetIncarnation()].open(ctx, r)
+	return f.open[r.Late.GetOrigin().GetIncarnation()](ctx, r)
 }
 
 // Knows reports whether a name is a pattern, or that of a topic of this cluster or its TOPIC-late.

@@ -48,19 +48,19 @@ func flagsByHeading(cmd *cobra.Command) (titles []string, flags map[string]*pfla
 // usualFlags are the flags that --help shows of a command with many, in the order in which people need them.
 var usualFlags = map[string]string{
 	"agent":              "group roles control control-pin login kafka advertise listener tls-cert tls-key zone memory config",
-	"binding alter":      "arn google-account azure-identity claim uri group roles shares admin view own member catalog",
-	"binding create":     "arn google-account azure-identity claim uri group roles shares admin view own member catalog",
 	"bench e2e":          "consume-brokers for rate record-size partitions clients compression topic output",
 	"bench produce":      "for rate record-size partitions clients compression topic output",
+	"binding alter":      "arn google-account azure-identity claim uri group roles shares admin view own member catalog",
+	"binding create":     "arn google-account azure-identity claim uri group roles shares admin view own member catalog",
 	"catalog":            "listen advertise glue config",
 	"consume":            "follow from last max consumer-group partition key where grep output",
 	"context alter":      "control control-pin control-ca login brokers tls sasl-user sasl-password-file unset",
 	"context create":     "control control-pin control-ca login brokers tls sasl-user sasl-password-file use",
 	"control":            "bucket data-dir diskless cluster listen advertise id peers sts-regions tls-cert tls-key config",
+	"control restore":    "bucket data-dir diskless cluster secrets-key share-bucket accept-gap drop-missing new-authority without-log-table without-standby config output",
 	"cost":               "write read retention cloud region zones partitions compression since output",
 	"doctor":             "bucket cluster share group role role-arn external-id kms-key report output",
 	"erase":              "topic where key field values partition offset dry-run yes max-records now output",
-	"recover":            "discard source brokers force yes output",
 	"grant create":       "group access topic prefix share until create-topics mirror where keep drop hash keep-rest yes",
 	"group alter":        "roles zones note topic-prefix bytes-in bytes-out requests connections",
 	"group create":       "roles zones note topic-prefix bytes-in bytes-out requests connections",
@@ -72,9 +72,12 @@ var usualFlags = map[string]string{
 	"join":               "yes print module no-create out settle",
 	"mirror alter":       "from where keep drop hash keep-rest envelope remove-filter dry-run history trim freshness retention yes",
 	"mirror create":      "from share where keep drop hash keep-rest envelope dry-run start new-topics group print yes",
+	"recover":            "discard source brokers force yes output",
 	"request approve":    "until note mirror where keep drop hash keep-rest print yes",
-	"standby create":     "kms-key share-bucket share-kms-key max-lag yes print output",
 	"share role":         "group access bucket-role principal print yes",
+	"standby create":     "kms-key share-bucket share-kms-key max-lag yes print output",
+	"standby failover":   "to buckets secrets-key cluster data-dir without-old-bucket yes config output",
+	"standby switch":     "to buckets secrets-key cluster data-dir config output",
 }
 
 // usualOf returns the usual flags among those under a heading.

@@ -52,7 +52,6 @@ It can read all records. It uses this machine's credentials for the buckets of a
 	f.StringVar(&c.http, "http", c.http, "address of metrics, health and profiles; empty: none")
 	f.StringVar(&c.health, "health", "", healthUsage)
 	f.StringVar(&c.metrics, "metrics", "", metricsUsage)
-	cli.CompleteWith(cmd, "buckets", cli.Freely)
 	otlp := addTelemetryFlags(cmd, false)
 	cli.AddConfigFlags(cmd)
 	cmd.RunE = cli.Configured(func(cmd *cobra.Command) error {
