@@ -20,7 +20,7 @@ import (
 // purpose, often to restrict a command. This file has the exceptions.
 
 // servers are the commands for which the variables are meant, with their subcommands.
-var servers = []string{"agent", "control", "catalog", "playground", "demo"}
+var servers = []string{"agent", "control", "catalog", "playground", "demo", "standby"}
 
 // serverOptions are the options whose variable has the same form for a server and for another command.
 var serverOptions = []string{"bucket", "group", "max-agents", "password-file", "roles", "user"}

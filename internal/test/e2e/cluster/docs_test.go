@@ -192,7 +192,7 @@ var prerequisites = []struct {
 	create string
 }{
 	{regexp.MustCompile(`isthmus (?:share (?:alter|describe|delete)|(?:grant|topic|binding) .*--shares?) (\S+)`), "isthmus share create $1 --bucket file://$$PWD/$1"},
-	{regexp.MustCompile(`isthmus (?:topic (?:describe|alter|trim|delete)|access|consume|produce) (\S+)`), "isthmus topic create $1"},
+	{regexp.MustCompile(`isthmus (?:topic (?:describe|alter|trim|delete)|access|consume|produce|recover) (\S+)`), "isthmus topic create $1"},
 	{regexp.MustCompile(`isthmus topic undelete (\S+)`), "isthmus topic create $1; isthmus topic delete $1"},
 	{regexp.MustCompile(`isthmus group alter (\S+)`), "isthmus group create $1"},
 	{regexp.MustCompile(`isthmus binding create`), "isthmus binding create reader --uri spiffe://isthmus/admin/reader --admin"},

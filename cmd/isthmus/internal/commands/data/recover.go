@@ -55,8 +55,8 @@ The old bucket of a pair is read with your own credentials, which need the recov
 	}
 	f := cmd.Flags()
 	addBrokersFlags(f, &r.brokers)
-	f.StringSliceVar(&r.sources, "source", nil, "NAME=FILE, as for the agents that watch Kafka; can be repeated")
 	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
+		f.StringSliceVar(&r.sources, "source", nil, "NAME=FILE, as for the agents that watch Kafka; can be repeated")
 		f.BoolVar(&r.discard, "discard", false, "give the records up")
 		f.BoolVar(&r.force, "force", false, "append although an erasure hasn't seen the records; it then stays incomplete, so erase again")
 	})

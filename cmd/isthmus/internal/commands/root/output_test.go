@@ -11,7 +11,7 @@ import (
 )
 
 // servers run until they are stopped, and have no result. completion prints scripts, and its subcommands choose for whom.
-var servers = []string{"isthmus agent", "isthmus catalog", "isthmus control", "isthmus playground"}
+var servers = []string{"isthmus agent", "isthmus catalog", "isthmus control", "isthmus playground", "isthmus standby run"}
 
 // TestEveryResultIsAlsoJSON: each command that ends with a result has --output json.
 func TestEveryResultIsAlsoJSON(t *testing.T) {

@@ -42,7 +42,7 @@ func resolved(t *testing.T, line string, variables ...string) (flags *pflag.Flag
 func eachOption(cmd *cobra.Command, ofServers bool, visit func(path string, f *pflag.Flag)) {
 	path := strings.TrimPrefix(cmd.CommandPath(), "isthmus ")
 	first, _, _ := strings.Cut(path, " ")
-	if slices.Contains([]string{"agent", "control", "catalog", "playground", "demo"}, first) == ofServers && cmd.Flags().Lookup("print-config") != nil {
+	if slices.Contains([]string{"agent", "control", "catalog", "playground", "demo", "standby"}, first) == ofServers && cmd.Flags().Lookup("print-config") != nil {
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
 			if cli.IsOption(f) && (!ofServers || path == first) {
 				visit(path, f)
