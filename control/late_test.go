@@ -269,7 +269,7 @@ func TestOnlyWhatTheOldIncarnationHasCommittedIsLate(t *testing.T) {
 	old.equal(describeLate(CompareLate(old.State, today.State).Topics...), "orders/0:15-32")
 	old.write("orders", 5) // 32 to 36
 	old.ok((&erasingBed{mirrorBed: old}).erasing("orders", &controlpb.ErasedPartition{End: 37, Offsets: offsets.Of(33)}))
-	isLate, none := old.IsLate(today.Forks()[0], topic.Partition{Topic: old.topic("orders").ID}), int64(segment.NoProducer)
+	isLate, none := old.IsLate(today.Forks()[0], topic.Partition{Topic: old.topic("orders").ID}), segment.NoProducer
 	old.equal([]bool{isLate(15, commits), isLate(32, none)}, "[true true]")
 	old.equal([]bool{isLate(9, none), isLate(10, aborts), isLate(20, stays), isLate(25, none), isLate(33, none)}, "[false false false false false]")
 }

@@ -26,7 +26,9 @@ type Copy struct {
 // bridgeData is the only entry of a bridge. Nothing can apply it, so a reader that lacks the snapshot finds a gap.
 var bridgeData = []byte{0xff}
 
-func (p *Part) isBridge() bool { return len(p.Entries) == 1 && bytes.Equal(p.Entries[0].Data, bridgeData) }
+func (p *Part) isBridge() bool {
+	return len(p.Entries) == 1 && bytes.Equal(p.Entries[0].Data, bridgeData)
+}
 
 // Open finds the end of the copy, and returns the last index and that of the newest snapshot.
 func (c *Copy) Open(ctx context.Context) (last, snapshot uint64, err error) {

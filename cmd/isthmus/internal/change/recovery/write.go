@@ -64,7 +64,7 @@ func (w *partitionWriter) add(ctx context.Context, b record.Batch, base, from, e
 	if b.IsControl() {
 		return nil
 	}
-	producer := int64(segment.NoProducer)
+	producer := segment.NoProducer
 	if b.IsTransactional() {
 		producer = b.ProducerID()
 	}

@@ -89,7 +89,7 @@ authority, unless --tls-cert names another one.`,
 				return err
 			}
 			if cmd.Context().Err() != nil {
-				return nil
+				return nil //nolint:nilerr // it was told to stop, and the move is no fault
 			}
 			logger.Info("starting again, to wait until the cluster returns to this bucket")
 		}

@@ -129,13 +129,13 @@ func (r *regions) serve(ctx context.Context, args ...string) {
 }
 
 // freeAddresses replaces the port 0 in addresses by different free ones.
-func freeAddresses(addresses ...string) (free []string, _ error) {
+func freeAddresses(addresses ...string) (free []string, err error) {
 	for _, address := range addresses {
-		l, err := net.Listen("tcp", address)
-		if err != nil {
-			return nil, fmt.Errorf("%w (choose another address with --kafka)", err)
+		l, taken := net.Listen("tcp", address)
+		if taken != nil {
+			return nil, fmt.Errorf("%w (choose another address with --kafka)", taken)
 		}
-		defer l.Close()
+		defer func() { err = errors.Join(err, l.Close()) }()
 		free = append(free, l.Addr().String())
 	}
 	return free, nil
