@@ -76,22 +76,23 @@ func checkRegions(cmd *cobra.Command, kafka string) error {
 
 func (r *regions) start(ctx context.Context, kafka string, out io.Writer) error {
 	key, eu, us := filepath.Join(r.dir, "secrets.key"), "file://"+filepath.Join(r.dir, "eu"), "file://"+filepath.Join(r.dir, "us")
-	free, err := freeAddresses(kafka, "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0")
+	free, err := freeAddresses(kafka, "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0")
 	if err = errors.Join(err, seal.Create(key)); err != nil {
 		return err
 	}
 	kafka, health, control, buckets := free[0], free[1], free[2]+","+free[3], eu+","+us
-	r.serve(ctx, "control", "--diskless", "--bucket", eu, "--listen", free[2], "--secrets-key", key)
-	r.serve(ctx, "control", "--diskless", "--bucket", us, "--listen", free[3], "--secrets-key", key, "--standby")
-	r.serve(ctx, "standby", "run", "--buckets", buckets, "--secrets-key", key)
+	r.serve(ctx, "control", "--diskless", "--bucket", eu, "--listen", free[2], "--secrets-key", key, "--trust-agents")
+	r.serve(ctx, "control", "--diskless", "--bucket", us, "--listen", free[3], "--secrets-key", key, "--trust-agents", "--standby")
+	r.serve(ctx, "standby", "run", "--buckets", buckets, "--secrets-key", key, "--health", free[4])
 	r.serve(ctx, "agent", "--group", playgroundGroup, "--roles", "produce,fetch,jobs", "--control", control, "--kafka", kafka, "--gossip", "127.0.0.1:0", "--health", health)
-	for !isReady(ctx, health) {
-		if !sched.Pause(ctx, playgroundHeartbeat) {
-			return context.Cause(ctx)
-		}
+	if err := awaitReady(ctx, health); err != nil {
+		return err
 	}
 	if said, err := r.command(ctx, "standby", "create", us, "--control", control).CombinedOutput(); err != nil {
 		return fmt.Errorf("pair the buckets: %w: %s", err, said)
+	}
+	if err := awaitReady(ctx, free[4]); err != nil { // a switch needs a whole copy
+		return err
 	}
 	pair := " --buckets " + shell.Quote(buckets) + " --secrets-key " + shell.Quote(key)
 	_, err = fmt.Fprintf(out, `bootstrap.servers=%[1]s
@@ -115,7 +116,7 @@ Ctrl-C stops it, and deletes its data.
 // command returns a command that knows neither the user's variables nor their contexts, which may name a real cluster.
 func (r *regions) command(ctx context.Context, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, r.program, args...)
-	c.Dir, c.Env = r.dir, []string{"HOME=" + r.dir}
+	c.Dir, c.Env, c.SysProcAttr = r.dir, []string{"HOME=" + r.dir}, endsWithParent()
 	return c
 }
 
@@ -139,6 +140,15 @@ func freeAddresses(addresses ...string) (free []string, err error) {
 		free = append(free, l.Addr().String())
 	}
 	return free, nil
+}
+
+func awaitReady(ctx context.Context, address string) error {
+	for !isReady(ctx, address) {
+		if !sched.Pause(ctx, playgroundHeartbeat) {
+			return context.Cause(ctx)
+		}
+	}
+	return nil
 }
 
 func isReady(ctx context.Context, address string) bool {
