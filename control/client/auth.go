@@ -308,6 +308,10 @@ func (c *Client) begin(ctx context.Context, service controlpb.AuthServiceClient,
 	return begun, nil
 }
 
+func challengeOf(begun *controlpb.BeginResponse, claim identity.Claim) identity.Challenge {
+	return identity.Challenge{Server: begun.GetClusterId(), Nonce: begun.GetNonce(), Claim: claim, STSRegions: begun.GetStsRegions()}
+}
+
 // authenticate creates a proof and sends it.
 func (c *Client) authenticate(ctx context.Context, service controlpb.AuthServiceClient, begun *controlpb.BeginResponse, source identity.Source, trailer *metadata.MD) (*token, error) {
 	a := &c.login.auth
@@ -320,9 +324,7 @@ func (c *Client) authenticate(ctx context.Context, service controlpb.AuthService
 		}
 	}
 	var err error
-	r.Proof, err = source.Proof(ctx, identity.Challenge{
-		Server: begun.GetClusterId(), Nonce: begun.GetNonce(), Claim: identity.Claim{Group: a.Group, Agent: a.Agent, Roles: a.Roles, CSR: r.Csr},
-	})
+	r.Proof, err = source.Proof(ctx, challengeOf(begun, identity.Claim{Group: a.Group, Agent: a.Agent, Roles: a.Roles, CSR: r.Csr}))
 	if err != nil {
 		return nil, fmt.Errorf("%w by %s: %w", errNoProof, source.Method(), err)
 	}

@@ -64,9 +64,7 @@ func (c *Client) AcceptInvitation(ctx context.Context, secret []byte, read Offer
 		if err != nil {
 			return err
 		}
-		proof, err := source.Proof(ctx, identity.Challenge{
-			Server: begun.GetClusterId(), Nonce: begun.GetNonce(), Claim: identity.Claim{Group: read.Invitation.Grant.Group, Agent: controlpb.AcceptingAgent(secret)},
-		})
+		proof, err := source.Proof(ctx, challengeOf(begun, identity.Claim{Group: read.Invitation.Grant.Group, Agent: controlpb.AcceptingAgent(secret)}))
 		if err != nil {
 			return fmt.Errorf("%w by %s: %w", errNoProof, source.Method(), err)
 		}

@@ -4939,10 +4939,11 @@ func (*BeginRequest) Descriptor() ([]byte, []int) {
 type BeginResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	ClusterId     string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"` // what a proof names as the server
-	Nonce         []byte                 `protobuf:"bytes,3,opt,name=nonce,proto3" json:"nonce,omitempty"`                          // for one proof, within a minute
-	Methods       []string               `protobuf:"bytes,4,rep,name=methods,proto3" json:"methods,omitempty"`                      // that this control plane accepts now
-	Time          int64                  `protobuf:"varint,5,opt,name=time,proto3" json:"time,omitempty"`                           // the server's clock, Unix milliseconds
+	ClusterId     string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`    // what a proof names as the server
+	Nonce         []byte                 `protobuf:"bytes,3,opt,name=nonce,proto3" json:"nonce,omitempty"`                             // for one proof, within a minute
+	Methods       []string               `protobuf:"bytes,4,rep,name=methods,proto3" json:"methods,omitempty"`                         // that this control plane accepts now
+	Time          int64                  `protobuf:"varint,5,opt,name=time,proto3" json:"time,omitempty"`                              // the server's clock, Unix milliseconds
+	StsRegions    []string               `protobuf:"bytes,6,rep,name=sts_regions,json=stsRegions,proto3" json:"sts_regions,omitempty"` // for which proofs by aws-sigv4 may be signed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5010,6 +5011,13 @@ func (x *BeginResponse) GetTime() int64 {
 		return x.Time
 	}
 	return 0
+}
+
+func (x *BeginResponse) GetStsRegions() []string {
+	if x != nil {
+		return x.StsRegions
+	}
+	return nil
 }
 
 type AuthenticateRequest struct {
@@ -11787,14 +11795,16 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\v \x01(\x03R\x05bytes\x12\x18\n" +
 	"\arecords\x18\f \x01(\x03R\arecords\x12\x16\n" +
 	"\x06detail\x18\r \x01(\tR\x06detail\"\x0e\n" +
-	"\fBeginRequest\"\x8c\x01\n" +
+	"\fBeginRequest\"\xad\x01\n" +
 	"\rBeginResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x02 \x01(\tR\tclusterId\x12\x14\n" +
 	"\x05nonce\x18\x03 \x01(\fR\x05nonce\x12\x18\n" +
 	"\amethods\x18\x04 \x03(\tR\amethods\x12\x12\n" +
-	"\x04time\x18\x05 \x01(\x03R\x04time\"\xad\x01\n" +
+	"\x04time\x18\x05 \x01(\x03R\x04time\x12\x1f\n" +
+	"\vsts_regions\x18\x06 \x03(\tR\n" +
+	"stsRegions\"\xad\x01\n" +
 	"\x13AuthenticateRequest\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x14\n" +

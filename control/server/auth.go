@@ -37,7 +37,7 @@ const (
 	tokenScheme = "Bearer "
 )
 
-// Begin returns a nonce for the proof, and the login methods.
+// Begin returns a nonce for the proof, the login methods, and the regions of STS.
 func (s *service) Begin(ctx context.Context, _ *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
 	t, err := s.leading()
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *service) Begin(ctx context.Context, _ *controlpb.BeginRequest) (*contro
 		return nil, err
 	}
 	id := s.node.Identity()
-	answer := &controlpb.BeginResponse{Cluster: id.Cluster, ClusterId: id.ClusterID, Nonce: nonce, Time: s.wallTime().UnixMilli()}
+	answer := &controlpb.BeginResponse{Cluster: id.Cluster, ClusterId: id.ClusterID, Nonce: nonce, Time: s.wallTime().UnixMilli(), StsRegions: s.stsRegions()}
 	if s.isOpen(ctx) {
 		answer.Methods = append(answer.Methods, methodOpen)
 	}

@@ -5,11 +5,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"net"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/iam/standin"
 	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -124,6 +127,30 @@ func boundBed(t *testing.T) (*testbed, *fakeSTS) {
 	b.bind("prod", "prod", "prod", "produce")
 	b.bind("analytics", "analytics", "analytics", "fetch")
 	return b, sts
+}
+
+// TestAnAWSLoginFollowsTheNodesRegion: after a switch, the control nodes ask another region's STS than the one in the agents' options.
+func TestAnAWSLoginFollowsTheNodesRegion(t *testing.T) {
+	t.Parallel()
+	cloud := standin.New(standin.Options{})
+	cloud.Account("222222222222")
+	key, secret := cloud.User("222222222222", "prod")
+	server := httptest.NewServer(cloud)
+	t.Cleanup(server.Close)
+	sts, err := identity.NewSigV4(identity.SigV4Options{Regions: []string{"eu-central-1"}, Endpoint: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newBed(t)
+	b.deps.Authenticators = []identity.Authenticator{sts}
+	b.start()
+	b.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
+		Name: "ops", Admin: true, Match: &controlpb.Match{Method: identity.MethodSigV4, Arn: cloud.UserARN("222222222222", "prod")},
+	}}})
+	source := identity.NewSigV4Source(credentials.NewStaticCredentialsProvider(key, secret, ""), "eu-west-1", time.Now)
+	if err := b.as("", "", nil, source).asks(t); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // TestTokenIsHeldToItsBinding: a token is valid only while its binding exists with the same match.

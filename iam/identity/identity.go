@@ -25,6 +25,9 @@ type Challenge struct {
 	Server string // the cluster's id, 1 to 128 characters of [A-Za-z0-9._-]
 	Nonce  []byte // chosen by the server for one proof, 16 to 128 bytes
 	Claim  Claim
+
+	// STSRegions are those whose STS the server asks. They only guide the client, and no proof is bound to them. Older servers name none.
+	STSRegions []string
 }
 
 // Claim describes the requested login.

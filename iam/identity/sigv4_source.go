@@ -3,11 +3,14 @@ package identity
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"github.com/isthmusdata/isthmus/internal/awsregion"
 )
 
 // SigV4Source signs a GetCallerIdentity call with the agent's credentials and does not send it.
@@ -18,7 +21,7 @@ type SigV4Source struct {
 }
 
 // NewSigV4Source needs the credentials of the agent's own account, not those of a bucket's role, which do
-// not identify the agent. The control plane must accept the region.
+// not identify the agent. It signs for the region, unless the challenge names only others.
 func NewSigV4Source(credentials aws.CredentialsProvider, region string, now func() time.Time) *SigV4Source {
 	return &SigV4Source{credentials: credentials, region: region, now: now}
 }
@@ -40,10 +43,11 @@ func (s *SigV4Source) Proof(ctx context.Context, c Challenge) ([]byte, error) {
 		return nil, causef(ErrUnavailable, err, "the agent needs a role of its own account: a task role, pod identity, an instance profile, or AWS_* variables",
 			"get credentials to prove the agent's identity")
 	}
+	region := s.regionFor(c)
 	at := s.now().UTC().Truncate(time.Second)
-	proof := signed{accessKey: keys.AccessKeyID, date: at.Format(dateLayout), region: s.region, token: keys.SessionToken}
-	r := call(ctx, &url.URL{Scheme: "https", Host: stsHost(s.region)}, c, proof)
-	if err := v4.NewSigner().SignHTTP(ctx, keys, r, callBodyHash, "sts", s.region, at); err != nil {
+	proof := signed{accessKey: keys.AccessKeyID, date: at.Format(dateLayout), region: region, token: keys.SessionToken}
+	r := call(ctx, &url.URL{Scheme: "https", Host: stsHost(region)}, c, proof)
+	if err := v4.NewSigner().SignHTTP(ctx, keys, r, callBodyHash, "sts", region, at); err != nil {
 		return nil, causef(ErrUnavailable, err, "", "sign the proof of identity")
 	}
 	signature, ok := strings.CutPrefix(r.Header.Get("Authorization"), proof.authorization())
@@ -55,4 +59,18 @@ func (s *SigV4Source) Proof(ctx context.Context, c Challenge) ([]byte, error) {
 		return nil, err // the server would return the same error
 	}
 	return proof.encode(), nil
+}
+
+// regionFor returns the region for which to sign. Control nodes often reach only the STS of their own region, and a switch changes that.
+// The region becomes a part of the signed host, so the server can only choose among those of the source's own partition.
+func (s *SigV4Source) regionFor(c Challenge) string {
+	if slices.Contains(c.STSRegions, s.region) {
+		return s.region
+	}
+	for _, region := range c.STSRegions {
+		if p, known := awsregion.PartitionOf(region); known && validRegion(region) && p.ID == partitionOf(s.region).ID {
+			return region
+		}
+	}
+	return s.region
 }

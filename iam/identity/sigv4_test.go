@@ -265,6 +265,34 @@ func TestForeignHostsAndRegions(t *testing.T) {
 	}
 }
 
+func TestTheSourceSignsForARegionOfTheChallenge(t *testing.T) {
+	w := newFixture(t)
+	for i, tt := range []struct {
+		own, named, want string
+		accepted         bool
+	}{
+		{"us-east-1", "eu-west-1 us-east-1", "us-east-1", true},
+		{"ap-south-1", "eu-west-1 us-east-1", "eu-west-1", true},
+		{"us-east-1", "", "us-east-1", true}, // an older server
+		{"ap-south-1", "s3-website aws-global eu-west-1.example.com eu-WEST-1 cn-north-1 us-gov-west-1", "ap-south-1", false},
+		{"ap-south-1", "cn-north-1 us-east-1", "us-east-1", true},
+		{"cn-north-1", "eu-west-1", "cn-north-1", false},
+	} {
+		c := challenge(byte(i))
+		c.STSRegions = strings.Fields(tt.named)
+		proof, err := NewSigV4Source(fixed(w.keys), tt.own, w.now).Proof(t.Context(), c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f, _, err := parseSigned(proof); err != nil || f.region != tt.want {
+			t.Errorf("%+v: signed for %s: %v", tt, f.region, err)
+		}
+		if _, err := w.login(challenge(byte(i)), proof); (err == nil) != tt.accepted {
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}
+
 func TestWrongAccountWithAnEqualRoleName(t *testing.T) {
 	w := newFixture(t)
 	w.keys = w.sts.session("999999999999", "isthmus-agent-prod", "AROAEVILEVILEVILEVIL", "i-0123456789")

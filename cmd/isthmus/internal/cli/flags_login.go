@@ -23,7 +23,7 @@ func AddLoginFlags(f *pflag.FlagSet, l *login.Config) {
 	f.StringVar(&l.Audience, "login-audience", l.Audience, "audience of tokens for --login azure-oidc, as the control plane's --oidc-audience")
 	f.StringVar(&l.As, "login-as", l.As, "IAM role or Google service account of your own account to act as, if this machine doesn't have it already")
 	f.StringVar(&l.Profile, "login-profile", l.Profile, "AWS profile with which --login aws-sigv4 or aws-oidc logs in (default: the credentials of the environment)")
-	f.StringVar(&l.Region, "login-region", l.Region, "region for which --login aws-sigv4 signs, one of the control plane's --sts-regions (default: that of the environment)")
+	f.StringVar(&l.Region, "login-region", l.Region, "region for which --login aws-sigv4 signs, if it is among the control plane's --sts-regions (default: that of the environment)")
 }
 
 // DialControl connects to the control plane as an operator.
