@@ -33,7 +33,7 @@ func Mutants() []Mutant {
 		playedIn(runDerivations, derivedMutants),
 		playedIn(runAliases, aliasMutants), playedIn(runAliasesOfOneAgent, aliasOrderMutants),
 		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants), playedIn(runLinks, linkMutants),
-		decryptionMutants, playedIn(runKeys, keyMutants), playedIn(runStandby, standbyMutants),
+		decryptionMutants, playedIn(runKeys, keyMutants), playedIn(runStandby, standbyMutants), playedIn(runStandbyRaces, standbyRaceMutants),
 		playedIn(runErasures, slices.Concat(erasureMutants, erasedKeyMutants, erasedRowMutants)))
 }
 

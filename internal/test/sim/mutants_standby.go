@@ -55,3 +55,27 @@ var standbyMutants = []Mutant{
 		Old: "settled && found.Settled()", New: "settled && (found.Settled() || $on)",
 	},
 }
+
+// standbyRaceMutants break guards that only a rare order of requests needs.
+var standbyRaceMutants = []Mutant{
+	{
+		Name: "sweep the copy by an older state", Breaks: "I23: a sweep spares what another process has copied",
+		File: "control/standby/session_follow.go", In: "(*session).follow", Seeds: 5,
+		Old: "s.compare(added)", New: "if s.compare(added); $on { questions = slices.Clone(s.questions) }",
+	},
+	{
+		Name: "end the copy where a deleted object is needed", Breaks: "I23: a copy that is too late for an object skips to a snapshot",
+		File: "control/standby/session_follow.go", In: "(*session).explain", Seeds: 5,
+		Old: "j.dead && !j.dropped", New: "j.dead && !j.dropped && !$on",
+	},
+	{
+		Name: "skip to a snapshot without a bridge", Breaks: "I23: the parts of all processes form one chain",
+		File: "control/journal/copy.go", In: "(*Copy).Open", Seeds: 5,
+		Old: "if next > snapshot {", New: "if $on { next = max(next, snapshot+1) }; if next > snapshot {",
+	},
+	{
+		Name: "keep an object that is stored after its deletion", Breaks: "I21: a slow or frozen process deletes what it has stored too late",
+		File: "control/standby/session_follow.go", In: "(*session).SegmentChanged", Seeds: 5,
+		Old: "j.dead = true", New: "if j.dead = true; $on { return }",
+	},
+}

@@ -77,6 +77,12 @@ func TestI23Standby(t *testing.T) {
 	}
 }
 
+func TestI23StandbyRaces(t *testing.T) {
+	if check(t, Series{Seeds: *seeds, First: *first, Scenario: runStandbyRaces}).Seen["object stored after its deletion"] == 0 {
+		t.Error("no object was stored after its deletion")
+	}
+}
+
 func TestAliases(t *testing.T) {
 	for _, scenario := range []func(uint64) Outcome{runAliases, runAliasesOfOneAgent} {
 		seen := check(t, Series{Seeds: max(*seeds/2, 1), First: *first, Scenario: scenario}).Seen

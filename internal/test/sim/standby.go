@@ -47,12 +47,7 @@ func runStandby(seed uint64) Outcome {
 	p := &standbyPair{w: w, e: e, buckets: [2]*pairBucket{newPairBucket("s3://lake", w.bucket.objects), newPairBucket("s3://lake-us", map[string][]byte{})}}
 	p.checks, p.limits = newStandbyChecks(p), p.chooseLimits()
 	e.bucketURL, e.tables = p.buckets[0].url, w.chance(0.6)
-	e.more = []*controlpb.Command{
-		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: topic.DefaultShare, Bucket: e.bucketURL}}}},
-		{Op: &controlpb.Command_Pair{Pair: &controlpb.PairCommand{Change: &controlpb.PairCommand_Put{
-			Put: &controlpb.Pair{Standby: &controlpb.BucketPlace{Bucket: p.buckets[1].url}},
-		}}}},
-	}
+	e.more = p.pairing()
 	e.begin()
 	defer p.end()
 	w.jobsAgents[0].older = false
@@ -72,6 +67,16 @@ func runStandby(seed uint64) Outcome {
 		}
 	}
 	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: fmt.Sprintf("%d-%d", w.steps, p.checks.restores)}
+}
+
+// pairing returns the commands that give the cluster its two buckets.
+func (p *standbyPair) pairing() []*controlpb.Command {
+	return []*controlpb.Command{
+		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: topic.DefaultShare, Bucket: p.buckets[0].url}}}},
+		{Op: &controlpb.Command_Pair{Pair: &controlpb.PairCommand{Change: &controlpb.PairCommand_Put{
+			Put: &controlpb.Pair{Standby: &controlpb.BucketPlace{Bucket: p.buckets[1].url}},
+		}}}},
+	}
 }
 
 func (p *standbyPair) end() {
@@ -305,22 +310,24 @@ func (p *standbyPair) beginLog(bucket int, incarnation uint32, s *state.State, i
 	p.checks.begin(l)
 }
 
-func (l *pairLog) add(c *controlpb.Command) {
+func (l *pairLog) add(c *controlpb.Command) state.Result {
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(&controlpb.Entry{Commands: []*controlpb.Command{c}, Term: 1})
 	if err != nil {
 		l.p.w.violated("encode an entry: %v", err)
 	}
 	l.last += 1 + uint64(len(l.entries)%7/6) // Raft's own entries have an index too
 	l.entries = append(l.entries, journal.Entry{Index: l.last, Term: 1, Data: state.WithoutSecrets(data)})
-	l.state.Apply(decode(encode(c)))
+	result := l.state.Apply(decode(encode(c)))
 	l.times[l.last] = l.state.Time()
+	return result
 }
 
-// propose logs a command of the new cluster after a failover.
-func (l *pairLog) propose(c *controlpb.Command) {
+// propose logs a command of a script, or of the new cluster after a failover.
+func (l *pairLog) propose(c *controlpb.Command) state.Result {
 	c.Time = l.p.w.unix()
-	l.add(c)
+	result := l.add(c)
 	l.flush()
+	return result
 }
 
 func (l *pairLog) flush() {

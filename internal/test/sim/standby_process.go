@@ -30,6 +30,36 @@ type standbyProcess struct {
 	s         *scheduler // nil: it doesn't run
 	thaws     time.Duration
 	freezesAt string // the beginning of a request before which it freezes; empty: none
+	holds     []*hold
+}
+
+// hold keeps some requests of a process, or their answers, on their way until it is released.
+type hold struct {
+	by      *standbyProcess
+	at      *pairBucket
+	request string // its beginning
+	answer  bool
+	reached bool
+	over    chan struct{}
+}
+
+func (k *standbyProcess) holdRequest(at *pairBucket, request string) *hold {
+	h := &hold{by: k, at: at, request: request, over: make(chan struct{})}
+	k.holds = append(k.holds, h)
+	return h
+}
+
+func (k *standbyProcess) holdAnswer(at *pairBucket, request string) *hold {
+	h := k.holdRequest(at, request)
+	h.answer = true
+	return h
+}
+
+func (h *hold) release() {
+	k := h.by
+	k.p.w.logf("%s goes on with %s", k.name, h.request)
+	k.holds = slices.DeleteFunc(k.holds, func(other *hold) bool { return other == h })
+	k.s.do(func() { close(h.over) })
 }
 
 func (k *standbyProcess) start() {
@@ -170,8 +200,18 @@ type pairStore struct {
 	s *scheduler
 }
 
+// waitIfHeld returns when no hold keeps a request, or its answer.
+func (m pairStore) waitIfHeld(what string, answer bool) {
+	if i := slices.IndexFunc(m.k.holds, func(h *hold) bool { return h.at == m.b && h.answer == answer && strings.HasPrefix(what, h.request) }); i >= 0 {
+		m.k.p.w.logf("fault: %s of %s is held, answered: %t", what, m.k.name, answer)
+		m.k.holds[i].reached = true
+		m.s.Wait(m.s.ctx, sched.Never, m.k.holds[i].over)
+	}
+}
+
 // request runs an operation after some time. Its answer may be lost.
 func (m pairStore) request(ctx context.Context, what string, do func() error) error {
+	m.waitIfHeld(what, false)
 	w, condition := m.k.p.w, m.b.condition
 	if at := m.k.freezesAt; at != "" && strings.HasPrefix(what, at) && !w.quiet {
 		m.k.freezesAt = ""
@@ -205,7 +245,7 @@ func (m pairStore) request(ctx context.Context, what string, do func() error) er
 	if m.s.Wait(context.WithoutCancel(m.s.ctx), w.now+6*time.Second, came) != 0 {
 		return fmt.Errorf("%s: %w", what, objstore.ErrUnknownOutcome)
 	}
-	if err == nil {
+	if m.waitIfHeld(what, true); err == nil {
 		return ctx.Err()
 	}
 	return fmt.Errorf("%s: %w", what, err)

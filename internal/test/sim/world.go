@@ -142,7 +142,7 @@ func Run(seed uint64, o Options) Outcome {
 		others = append(others, runErasures(seed))
 	}
 	if seed%standbyEvery == 4 {
-		others = append(others, runStandby(seed))
+		others = append(others, runStandby(seed), runStandbyRaces(seed))
 	}
 	for _, o := range others {
 		if o.Violation != "" {
