@@ -138,7 +138,7 @@ func (s *State) roomForErasure(needed base.Counts) base.Status {
 
 // stillNeeded reports whether an erasure runs, or may have to run again: a mirror that copies again gets back what Kafka still has.
 func (s *State) stillNeeded(e *controlpb.Erasure) bool {
-	return e.GetEnded() == 0 || s.awaitsStandby(e) || slices.ContainsFunc(e.GetRequest().GetTopics(), func(t *controlpb.ErasedTopic) bool {
+	return e.GetEnded() == 0 || slices.ContainsFunc(e.GetRequest().GetTopics(), func(t *controlpb.ErasedTopic) bool {
 		id := topic.ID(t.GetTopicId())
 		if s.mirrors.of(id).GetState() != following {
 			return false
@@ -169,8 +169,13 @@ func (s *State) makeRoomForErasure(needed base.Counts) {
 			}
 		}
 	}
+	removeIfDone := func(e *controlpb.Erasure) {
+		if !s.awaitsStandby(e) { // that needs no offsets, but only the receipt says so
+			eb.remove(e)
+		}
+	}
 	for _, anyShare := range []bool{false, true} {
-		for _, drop := range []func(*controlpb.Erasure){unlessNeeded(eb.forgetOffsets), unlessNeeded(eb.remove), s.dropNeeded} {
+		for _, drop := range []func(*controlpb.Erasure){unlessNeeded(eb.forgetOffsets), unlessNeeded(removeIfDone), s.dropNeeded} {
 			for _, e := range eb.byNumber.Values() {
 				crowded := slices.ContainsFunc(e.GetRequest().GetTopics(), inTheWay) || (anyShare && eb.usedByAll+all > MaxErased)
 				if crowded && e.GetEnded() != 0 {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -191,6 +192,28 @@ func TestAnErasureIsDoneOnlyWhenTheStandbyHasDeletedToo(t *testing.T) {
 
 	b.ok(&controlpb.PairCommand{Change: &controlpb.PairCommand_Remove{Remove: true}})
 	b.equal(strings.Contains(fmt.Sprint(b.receipt(n).GetBeyond()), "a removed standby has left in mem://us"), true)
+}
+
+// Until the standby has deleted too, only the receipt says that the records are still there.
+func TestAnErasureThatAwaitsTheStandbyKeepsItsReceipt(t *testing.T) {
+	b := newPairBedIn(t, "mem://eu")
+	b.ok(pairing(bucketAt("mem://us", "")))
+	older, newer := b.erase(15), b.erase(25)
+	b.run(time.Hour)
+	needRoom := func(more int) {
+		b.makeRoomForErasure(base.Counts{"default": MaxErasedOfShare - b.erasures.used["default"] + more})
+	}
+	needRoom(1)
+	b.equal(b.receipt(older).GetErasure().GetOffsetsForgotten(), true)
+	b.tick(offsetsKept * time.Millisecond)
+	for _, n := range []uint64{older, newer} {
+		b.equal(b.receipt(n).GetState(), controlpb.ErasureState_ERASURE_STATE_RUNNING)
+		b.equal(strings.Contains(b.receipt(n).GetOverdue(), "isthmus standby run"), true)
+	}
+
+	b.erasures.setEnd(b.erasures.erasure(newer), b.Pair().GetErasedUntil(), 0) // it is done, so it gives way first
+	needRoom(roomOfTopic)
+	b.equal([]bool{b.receipt(older) != nil, b.receipt(newer) != nil}, "[true false]")
 }
 
 func TestOnlyWhoHasTakenSomethingAwayWaits(t *testing.T) {
