@@ -35,12 +35,12 @@ func TestRecordGoldenLog(t *testing.T) {
 		}
 	}
 	for _, rules := range slices.Compact(slices.Clone(earlier)) {
-		g.random("upgrade", rules, testLimits(), nil)
+		g.random("upgrade", rules, NewState(testLimits()), nil)
 	}
 	for _, rules := range []uint32{slices.Max(earlier), Rules} {
-		g.random("low limits", rules, lowLimits(), nil)
+		g.random("low limits", rules, NewState(lowLimits()), nil)
 		for _, x := range goldenGenerators {
-			g.random(x.name, rules, testLimits(), x.change)
+			g.random(x.name, rules, NewState(testLimits()), x.change)
 		}
 		for _, x := range goldenStories {
 			b := newMirrorBedWith(t, rules)
@@ -49,6 +49,8 @@ func TestRecordGoldenLog(t *testing.T) {
 			g.run(fmt.Sprintf("%s from rules %d", x.name, rules), NewState(testLimits()), b.log)
 		}
 	}
+	g.random("pairs after a failover", Rules, withLateRecords(t), (*generator).pair)
+	g.random("late records after a failover", Rules, withLateRecords(t), (*generator).late)
 	replayGoldenLog(t, nil, g.text.String())
 	if *record != "" && !t.Failed() {
 		if err := storeGoldenLog(goldenLogPath(*record), g.text.String()); err != nil {
@@ -66,6 +68,8 @@ var goldenGenerators = []struct {
 	{"transactions", (*generator).transaction},
 	{"sharing", (*generator).sharing},
 	{"tables", (*generator).tables},
+	{"pairs", (*generator).pair},
+	{"late records", (*generator).late},
 	{"invitations", func(c *generator, s *State, cmd *controlpb.Command) {
 		if cmd.Op = (&controlpb.Command_Invitations{Invitations: c.invitations()}); c.n(3) == 0 {
 			c.access(s, cmd)
@@ -134,11 +138,11 @@ func (g *goldenRecorder) scripts() {
 }
 
 // random records a run that begins under the given rules. This version's rules take effect for its last third.
-func (g *goldenRecorder) random(name string, rules uint32, limits base.Limits, change func(*generator, *State, *controlpb.Command)) {
+func (g *goldenRecorder) random(name string, rules uint32, begin *State, change func(*generator, *State, *controlpb.Command)) {
 	const length, upgrade = 600, 400
 	g.seed++
 	name = fmt.Sprintf("%s from rules %d", name, rules)
-	s, c := NewState(limits), newGenerator(g.seed)
+	s, c := restored(g.t, snapshotOf(g.t, begin), begin.Limits()), newGenerator(g.seed)
 	var log []*controlpb.Command
 	for len(log) < length {
 		cmd := c.command(s)
@@ -160,7 +164,7 @@ func (g *goldenRecorder) random(name string, rules uint32, limits base.Limits, c
 			s.Apply(cmd)
 		}
 	}
-	g.run(name, NewState(limits), log)
+	g.run(name, begin, log)
 }
 
 // storeGoldenLog refuses to replace a file: only the release itself can say what it has answered.

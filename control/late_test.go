@@ -317,3 +317,33 @@ func TestAFailoverIsSettledOnlyWhenNothingIsLate(t *testing.T) {
 	today.ok(&controlpb.ChangeLateRequest{DiscardFork: old.Meta().Incarnation})
 	old.equal([]any{CompareLate(old.State, today.State).Settled(), len(today.Forks())}, "[true 0]")
 }
+
+func TestI10TheOldestFailoverIsForgotten(t *testing.T) {
+	b := pairedBed(t)
+	first := b.State
+	b = b.failOver()
+	late := &controlpb.LateTopic{Origin: &controlpb.LateOrigin{Incarnation: 1, TopicId: b.id("orders")}, Name: "orders", Share: "default"}
+	b.ok(announcing(late, b.newProducer(), 10, 15))
+	for range maxForks - 1 {
+		b = b.failOver()
+	}
+	b.equal([]any{len(b.Forks()), b.Recovery(late.GetOrigin()) != nil, CompareLate(first, b.State).Settled()}, []any{maxForks, true, true})
+	b = b.failOver()
+	b.equal([]any{len(b.Forks()), b.Forks()[0].GetIncarnation(), b.late.recoveries.Len(), len(b.late.byTarget)}, []any{maxForks, 2, 0, 0})
+	b.refused(announcing(late, b.newProducer(), 10, 15), "no longer watched")
+	b.equal(CompareLate(first, b.State).Settled(), false) // what is unknown never counts as recovered
+}
+
+func TestI10OnlyTheLastRunsOfARecoveryAreFenced(t *testing.T) {
+	b := newLateBed(t, nil)
+	late, runs := b.lateCarts(), []int64{}
+	for range maxFenced + 2 {
+		runs = append(runs, b.newProducer())
+		b.ok(announcing(late, runs[len(runs)-1], 10, 15))
+	}
+	b.equal(b.Recovery(late.GetOrigin()).GetFenced(), runs[1:maxFenced+1])
+	b.equal(b.produce("carts", runs[1], 0, segment.NoTransaction), kafka.PolicyViolation)
+	b.refused(announcing(late, runs[1], 10, 15), "taken over")
+	b.equal(b.produce("carts", runs[0], 0, segment.NoTransaction), 0) // like any producer's, so it recovers nothing
+	b.equal(describeLate(b.lateCarts()), "carts/0:10-30")
+}

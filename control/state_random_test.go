@@ -84,6 +84,14 @@ func (c *generator) command(s *State) *controlpb.Command {
 		c.erasure(s, cmd)
 		return cmd
 	}
+	if s.rules >= 18 && c.n(40) == 0 {
+		c.pair(s, cmd)
+		return cmd
+	}
+	if s.rules >= 18 && c.n(40) == 0 {
+		c.late(s, cmd)
+		return cmd
+	}
 	if s.rules >= 9 && c.n(20) == 0 {
 		cmd.Op = c.resourceConfig()
 		return cmd
@@ -171,6 +179,9 @@ func (c *generator) login(s *State) *controlpb.LoginCommand {
 		Agent: c.one("a", "b", "c", "d", "e", ""), Group: c.one("prod", "prod", "analytics", "*"), Roles: []string{c.one("produce", "produce", "fetch", "jobs")}, FeatureLevel: uint32(c.n(4)),
 		Zone: "zone", KafkaAddress: "kafka", GossipAddress: "gossip", PeerAddress: "peer", Version: "version",
 	}}
+	if s.Pair() != nil && c.n(4) > 0 { // a pair refuses older agents
+		l.Request.FeatureLevel = FeatureLevel
+	}
 	if names := namesIn(s, "config.bindings"); len(names) > 0 && c.n(4) > 0 {
 		b, _ := s.Binding(names[c.n(len(names))])
 		l.Binding, l.Identity = b.GetName(), "somebody"
@@ -414,7 +425,11 @@ func (c *generator) sync() *controlpb.SyncGroupCommand {
 }
 
 func (c *generator) commit(s *State) *controlpb.CommitRequest {
-	q := &controlpb.CommitRequest{Session: c.session(s), Share: c.one("default", "default", "default", "other"), Nonce: make([]byte, 12)}
+	return c.commitOf(s, c.session(s), c.one("default", "default", "default", "other"))
+}
+
+func (c *generator) commitOf(s *State, session uint64, share string) *controlpb.CommitRequest {
+	q := &controlpb.CommitRequest{Session: session, Share: share, Nonce: make([]byte, 12)}
 	q.Nonce[0], q.Nonce[1] = byte(c.n(256)), 1
 	var last uint64
 	if x, ok := s.sessions.byID.Get(q.Session); ok {
@@ -461,6 +476,9 @@ func (c *generator) manifest(s *State) segment.Manifest {
 					c.inTransaction(s, t, &r)
 				} else if c.n(2) == 0 {
 					r.Producer = segment.Producer{ID: c.producerID(s, int64(c.n(8))), Epoch: int16(c.n(5) / 4), First: int32(c.n(12))}
+					if id := c.recoverer(s, r.Partition.Topic); id != 0 {
+						r.Producer = segment.Producer{ID: id}
+					}
 					if i, ok := s.producers.slots[producerKey{r.Producer.ID, c.number(s, r.Partition)}]; ok && c.n(3) > 0 {
 						p := s.producers.list.At(i)
 						r.Producer.Epoch, r.Producer.First = p.epoch, p.last+1
