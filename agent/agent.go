@@ -83,12 +83,10 @@ type Agent struct {
 	identity    *savedIdentity // nil without --state
 
 	// Its addresses: listeners.go.
-	http    *obs.Server // nil: none
-	health  *obs.Server // only health checks; nil: none
-	metrics *obs.Server // only metrics; nil: none
-	kafka   []kafkaListener
-	gossip  *agentgroup.Listener
-	peers   net.Listener // nil without the role fetch
+	routes obs.Servers
+	kafka  []kafkaListener
+	gossip *agentgroup.Listener
+	peers  net.Listener // nil without the role fetch
 
 	// The control plane and the buckets: session.go and stores.go.
 	client     *client.Client

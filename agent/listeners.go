@@ -15,22 +15,9 @@ import (
 func (a *Agent) listen(ctx, life context.Context) (err error) {
 	c := &a.config
 	a.waitsFor("waiting for the control plane at " + fmt.Sprint(c.Login.Addresses))
-	if c.HTTP != "" {
-		if a.http, err = obs.Serve(c.HTTP, a.deps.Registry, a.ready, nil); err != nil {
-			return err
-		}
-		a.http.HandleStartup(a.started)
-	}
-	if c.Health != "" {
-		if a.health, err = obs.ServeHealth(c.Health, a.ready); err != nil {
-			return err
-		}
-		a.health.HandleStartup(a.started)
-	}
-	if c.Metrics != "" {
-		if a.metrics, err = obs.ServeMetrics(c.Metrics, a.deps.Registry); err != nil {
-			return err
-		}
+	routes := obs.Routes{HTTP: c.HTTP, Health: c.Health, Metrics: c.Metrics, Gatherer: a.deps.Registry, Ready: a.ready, Started: a.started}
+	if err := a.routes.Start(routes); err != nil {
+		return err
 	}
 	if err := a.listenForClients(life); err != nil {
 		return err
@@ -52,10 +39,10 @@ func (a *Agent) listen(ctx, life context.Context) (err error) {
 }
 
 func (a *Agent) httpAddress() string {
-	if a.http == nil {
+	if a.routes.HTTP == nil {
 		return ""
 	}
-	return a.http.Addr()
+	return a.routes.HTTP.Addr()
 }
 
 // reachable returns the address of a listener as other agents of the group reach it. A listener on all addresses of the machine is

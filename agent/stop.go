@@ -5,8 +5,6 @@ import (
 	"errors"
 	"sync"
 	"time"
-
-	"github.com/isthmusdata/isthmus/internal/obs"
 )
 
 // Stop stops an agent gracefully. It leaves the group, so that clients go to other agents, stores and answers the requests that it
@@ -89,13 +87,7 @@ func (a *Agent) closeClient() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	for _, routes := range []*obs.Server{a.http, a.health, a.metrics} {
-		if routes == nil {
-			continue
-		}
-		if err := routes.Close(ctx); err != nil {
-			a.log.Warn("close an HTTP address", "address", routes.Addr(), "error", err)
-		}
+	if err := a.routes.Close(ctx); err != nil {
+		a.log.Warn("close an HTTP address", "error", err)
 	}
-	a.http, a.health, a.metrics = nil, nil, nil // Kill may follow Stop, and closing one twice would block
 }

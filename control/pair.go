@@ -67,18 +67,23 @@ var givingVerbs = []string{
 	access.PairPrefix, "put share ", "put the role ", "put a join token ", "open the role ", "resume ", "restore ", "undo the revocation ",
 }
 
-// TookAway reports whether somebody may have taken access or records away since a state time.
-func (s *State) TookAway(identity string, since int64, visited func(int)) bool {
+// TookAway reports whether somebody may have taken access or records away after an audit event, with a command that began at a state time.
+// A command that has changed nothing may repeat an earlier one, so then the earlier ones count.
+func (s *State) TookAway(identity string, after uint64, since int64, visited func(int)) bool {
 	const page = 256
+	changed := false
 	for before := s.LastAuditEvent() + 1; ; {
-		events := s.AuditEvents(0, before, true, page)
+		events := s.AuditEvents(after, before, true, page)
 		for _, e := range slices.Backward(events) {
 			gives := slices.ContainsFunc(givingVerbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
-			switch {
-			case e.GetTime() < since && e.GetKind() == access.AuditChange: // counted events get their numbers late
+			switch earlier := e.GetTime() < since; {
+			case earlier && changed && e.GetKind() == access.AuditChange: // counted events get their numbers late
 				return false
-			case e.GetTime() >= since && e.GetIdentity() == identity && MayTakeAway(e) && !gives:
+			case e.GetIdentity() != identity || (earlier && changed):
+			case MayTakeAway(e) && !gives:
 				return true
+			case !earlier && access.IsArchived(e.GetKind()) && e.GetKind() != access.AuditLogin:
+				changed = true
 			}
 		}
 		if visited(len(events)); len(events) < page {

@@ -218,12 +218,18 @@ func TestAnErasureThatAwaitsTheStandbyKeepsItsReceipt(t *testing.T) {
 
 func TestOnlyWhoHasTakenSomethingAwayWaits(t *testing.T) {
 	b := newPairBed(t)
-	took := func(who string, since int64) bool { return b.TookAway(who, since, func(int) {}) }
+	took := func(who string, since int64) bool { return b.TookAway(who, 0, since, func(int) {}) }
 	b.now += 10
 	began := b.now
 	b.ok(puttingShare("new", firstBucket, ""))
 	b.equal(took("ann", began), false)
 	b.ok(&controlpb.ChangeWallsCommand{Identity: "ann", Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "acme-fetch"}}})
 	b.Apply(inOneof(&controlpb.Command{By: &controlpb.Author{Identity: "bob"}}, &controlpb.DeleteTopicCommand{Id: b.id("orders")}))
-	b.equal([]bool{took("ann", began), took("bob", began), took("eve", began), took("ann", began+1)}, "[true true false false]")
+	b.equal([]bool{took("ann", began), took("bob", began), took("eve", began)}, "[true true false]")
+
+	b.now += 10
+	b.equal(took("ann", b.now), true) // her command has changed nothing, so it may be a repetition
+	b.equal(b.TookAway("ann", b.LastAuditEvent(), b.now, func(int) {}), false)
+	b.ok(puttingShare("next", firstBucket, ""))
+	b.equal(took("ann", b.now), false)
 }

@@ -60,22 +60,27 @@ func (c *Client) ChangePair(ctx context.Context, r *controlpb.ChangePairRequest)
 
 type afterPairedChangeKey struct{}
 
+type afterPairedChange struct {
+	after   func(sent time.Time)
+	anyCall bool
+}
+
 // AfterPairedChange returns a context in which a client calls after whenever a cluster with a standby has answered a request that may
-// have changed something. Several goroutines may call it.
-func AfterPairedChange(ctx context.Context, after func(sent time.Time)) context.Context {
-	return context.WithValue(ctx, afterPairedChangeKey{}, after)
+// have changed something, or with anyCall any request. Several goroutines may call it.
+func AfterPairedChange(ctx context.Context, anyCall bool, after func(sent time.Time)) context.Context {
+	return context.WithValue(ctx, afterPairedChangeKey{}, afterPairedChange{after, anyCall})
 }
 
 func notingPair(ctx context.Context, method string, r retryPolicy, try call) call {
-	after, ok := ctx.Value(afterPairedChangeKey{}).(func(time.Time))
-	if !ok || !(r.changes() || method == "StartErasure" || method == "InviteAccount") { // those two have tokens, and can always be repeated
+	x, ok := ctx.Value(afterPairedChangeKey{}).(afterPairedChange)
+	if !ok || !(x.anyCall || r.changes() || method == "StartErasure" || method == "InviteAccount") { // those two have tokens, and can always be repeated
 		return try
 	}
 	sent := time.Now()
 	return func(ctx context.Context, n node, trailer *metadata.MD) error {
 		err := try(ctx, n, trailer)
 		if len(trailer.Get(controlpb.PairedTrailer)) > 0 {
-			after(sent)
+			x.after(sent)
 		}
 		return err
 	}
@@ -87,8 +92,8 @@ var ErrNotCopied = errors.New("the change holds here, but a failover would undo 
 // standbyPoll is how often AwaitStandby asks.
 const standbyPoll = 250 * time.Millisecond
 
-// AwaitStandby waits until the standby has all changes since a time with which the caller may have taken access or records away. It calls
-// waits once if that takes time. An error wraps ErrNotCopied.
+// AwaitStandby waits until the standby has all changes since a time with which the caller may have taken access or records away. If the
+// caller has changed nothing since then, its earlier changes count. It calls waits once if that takes time. An error wraps ErrNotCopied.
 func (c *Client) AwaitStandby(ctx context.Context, since time.Time, waits func(bucket string)) error {
 	var first *controlpb.StandbyPositionResponse
 	for {

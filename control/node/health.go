@@ -20,37 +20,13 @@ func (n *Node) serveHTTP(config Config, registry *prometheus.Registry) error {
 		}
 		return nil
 	}
-	for _, routes := range []struct {
-		address string
-		serve   func(address string) (*obs.Server, error)
-	}{
-		{config.HTTP, func(address string) (*obs.Server, error) {
-			s, err := obs.Serve(address, registry, n.ready, n.warnings)
-			if err == nil {
-				s.Handle("GET /{$}", pointToConsole(config.ConsoleURL))
-				s.HandleStartup(started)
-			}
-			return s, err
-		}},
-		{config.Health, func(address string) (*obs.Server, error) {
-			s, err := obs.ServeHealth(address, n.ready)
-			if err == nil {
-				s.HandleStartup(started)
-			}
-			return s, err
-		}},
-		{config.Metrics, func(address string) (*obs.Server, error) { return obs.ServeMetrics(address, registry) }},
-	} {
-		if routes.address == "" {
-			continue
-		}
-		s, err := routes.serve(routes.address)
-		if err != nil {
-			return err
-		}
-		n.http = append(n.http, s)
+	err := n.routes.Start(obs.Routes{
+		HTTP: config.HTTP, Health: config.Health, Metrics: config.Metrics, Gatherer: registry, Ready: n.ready, Warnings: n.warnings, Started: started,
+	})
+	if n.routes.HTTP != nil {
+		n.routes.HTTP.Handle("GET /{$}", pointToConsole(config.ConsoleURL))
 	}
-	return nil
+	return err
 }
 
 // ready returns why the node is not ready. A node can wait a long time for its bucket.

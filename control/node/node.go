@@ -45,7 +45,7 @@ type Node struct {
 	waiting     atomic.Pointer[string]      // what the start waits for; nil: the bucket
 	holds       []func() error              // keep /startupz from passing, and must not block; complete before server is set
 	publishing  sync.WaitGroup              // of the pin
-	http        []*obs.Server
+	routes      obs.Servers
 	closeBucket func() error // nil until the bucket is open
 }
 
@@ -147,10 +147,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	if s := n.Server(); s != nil {
 		faults = append(faults, s.Stop(ctx))
 	}
-	for _, routes := range n.http {
-		faults = append(faults, routes.Close(ctx))
-	}
-	n.http = nil // closing one twice would block
+	faults = append(faults, n.routes.Close(ctx))
 	if n.closeBucket != nil {
 		faults = append(faults, n.closeBucket())
 	}

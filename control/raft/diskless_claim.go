@@ -87,6 +87,7 @@ func (d *Diskless) findCluster(ctx context.Context) (sealed []byte, err error) {
 		return nil, err
 	}
 	if found.Copy {
+		n.showWaiting(ctx)
 		return nil, notYet(WaitsAtCopy)
 	}
 	if !found.Diskless {

@@ -26,9 +26,8 @@ type Follower struct {
 	Incarnation uint32
 	// Began is called when State is a new one: at first, and whenever the parts that would come next were deleted.
 	Began func() error
-	// Applied is called with the result of each command, and Entry after all commands of an entry.
-	Applied func(*control.State, control.Result)
-	Entry   func(*journal.Entry) error
+	// Entry is called after all commands of an entry.
+	Entry func(*journal.Entry) error
 
 	reader  *journal.Takeover
 	machine *machine
@@ -61,10 +60,7 @@ func (f *Follower) begin(about *journal.About, state io.ReadCloser) (err error) 
 		m.index.Store(about.Index)
 		m.term = about.Term
 	}
-	if f.machine = m; f.Applied != nil {
-		m.applied = f.Applied
-	}
-	if f.Began == nil {
+	if f.machine = m; f.Began == nil {
 		return nil
 	}
 	return f.Began()

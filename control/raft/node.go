@@ -99,6 +99,7 @@ type Node struct {
 	unreachable map[string]string // why this node can't connect to others, by their ids; guarded by placesMu
 
 	snapshotStore *disk.Snapshots
+	showWaitingAt time.Duration                  // used only during the start
 	journal       atomic.Pointer[journal.Writer] // nil: this node doesn't lead
 	keptSecrets   atomic.Bool                    // the journal has a snapshot with this process's secrets; used only by writeStates
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
@@ -40,6 +41,9 @@ func (n *Node) openDirUnlessAtCopy(ctx context.Context) (*dataDir, error) {
 		if have, err = bucket.awaitClaims(ctx, n.log); err != nil {
 			return nil, err
 		}
+		if have.Copy {
+			n.showWaiting(ctx)
+		}
 		if have.Begun == 0 || have.Begun != have.Incarnation {
 			continue
 		}
@@ -48,4 +52,17 @@ func (n *Node) openDirUnlessAtCopy(ctx context.Context) (*dataDir, error) {
 		}
 	}
 	return nil, context.Cause(ctx)
+}
+
+// showWaiting lets status know that a node would serve after a failover. Its bucket must be a copy.
+func (n *Node) showWaiting(ctx context.Context) {
+	if n.mono() < n.showWaitingAt {
+		return
+	}
+	n.showWaitingAt = n.mono() + n.config.TurnLook
+	ctx, cancel := context.WithTimeout(ctx, n.config.TurnLook)
+	defer cancel()
+	if err := report.NodeWaits(n.deps.Cluster).Put(ctx, n.deps.Store); err != nil && !errors.Is(err, context.Canceled) {
+		n.log.Warn("cannot tell the cluster that this node waits", "error", err)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/objstore/place"
 )
@@ -88,19 +89,33 @@ func (s *standbyService) StandbyPosition(ctx context.Context, r *controlpb.Stand
 	since := s.node.Now() - max(r.GetWithinMs(), 0) - 1000
 	s.refreshStandby(ctx)
 	answer := &controlpb.StandbyPositionResponse{Incarnation: s.node.Identity().Incarnation}
+	var p *controlpb.Pair
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
-		p := st.Pair()
-		if p == nil {
+		if p = st.Pair(); p == nil {
 			return
 		}
-		if answer.Bucket, answer.Copied = "the second region", t.standby.of(p).copied(p); rights.SeesAll() {
+		seen, lastEvent := t.standby.of(p), uint64(0)
+		if answer.Copied = seen.copied(p); answer.GetCopied() > 0 {
+			lastEvent = seen.report.Audit
+		}
+		if answer.Bucket = "the second region"; rights.SeesAll() {
 			answer.Bucket = place.Name(p.GetStandby().GetBucket())
 		}
-		// Before the first whole copy there is no failover. So nothing waits for a region that is still lost.
-		if (p.GetCopied() || answer.GetCopied() > 0) && st.TookAway(who.Name(), since, visited) {
+		if st.TookAway(who.Name(), lastEvent, since, visited) {
 			answer.Needed = s.node.Applied()
 		}
 	})
+	if err != nil || answer.GetNeeded() == 0 || p.GetCopied() {
+		return answer, err
+	}
+	// Before the first whole copy there is no failover. So nothing waits for a region that is still lost.
+	if err := s.node.Journaled(ctx); err != nil {
+		return nil, err
+	}
+	_, announced, err := report.FirstCopy(s.node.Identity().Cluster, p.GetSince()).Find(ctx, s.store)
+	if err == nil && !announced && answer.GetCopied() == 0 {
+		answer.Needed = 0
+	}
 	return answer, err
 }
 

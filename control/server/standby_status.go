@@ -18,6 +18,9 @@ import (
 // standbySilence is how long the copying process may be silent before status says so.
 const standbySilence = 4 * report.Interval
 
+// nodeSilence is the same for the control nodes at the standby's bucket. They are asked every half minute.
+const nodeSilence = 2 * time.Minute
+
 // standbyFacts is what decides whether a failover would work.
 type standbyFacts struct {
 	standbyReading
@@ -101,7 +104,14 @@ func (x *standbyFacts) copyFindings() (all []finding.Finding) {
 	}
 	if faults := strings.Join(x.report.Faults, "; "); faults != "" {
 		reason := strings.ToValidUTF8(faults[:min(len(faults), maxFaultBytes)], "")
-		add(late || x.copied(x.pair) == 0, finding.StandbyCopy.Warning("isthmus standby run can't copy everything to %s", bucket).Because(reason))
+		f := finding.StandbyCopy.Warning("isthmus standby run can't copy everything to %s", bucket)
+		if x.report.KeyFails {
+			f = finding.StandbyCopy.Warning("the secrets key doesn't open the copy in %s", bucket)
+		}
+		add(late || x.copied(x.pair) == 0 || x.report.KeyFails, f.Because(reason))
+	}
+	if x.copied(x.pair) > 0 && x.report.Written.Sub(x.report.NodeWaited) > nodeSilence {
+		add(false, finding.StandbyCopy.Warning("no control node waits at %s, so nothing would serve after a failover: start isthmus control --standby there", bucket))
 	}
 	if x.report.Rules < control.Rules {
 		add(false, finding.StandbyCopy.Warning("isthmus standby run is older than the control nodes, and keeps the log at rules %d: upgrade it", x.report.Rules))

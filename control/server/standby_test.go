@@ -31,7 +31,7 @@ func (b *testbed) reportCopy() {
 	b.t.Helper()
 	id := b.node.Identity()
 	r := &report.Report{ClusterID: id.ClusterID, Incarnation: id.Incarnation, Standby: standbyURL, Index: b.node.service.node.Applied(), Rules: control.Rules}
-	b.node.Peek(func(st *control.State) { r.Time = st.Time() })
+	b.node.Peek(func(st *control.State) { r.Time, r.Audit, r.NodeWaited = st.Time(), st.LastAuditEvent(), time.Now() })
 	must(b.t, report.Write(b.t.Context(), b.deps.Store.(*memstore.Store), id.Cluster, r))
 }
 
@@ -76,7 +76,7 @@ func TestATakingAwayWaitsForTheStandby(t *testing.T) {
 	b.start()
 	c := b.dial()
 	var since time.Time
-	ctx := client.AfterPairedChange(t.Context(), func(sent time.Time) { since = sent })
+	ctx := client.AfterPairedChange(t.Context(), false, func(sent time.Time) { since = sent })
 	grant := client.AccessGrant{Name: "g", Group: "lab", Share: "default", Access: "fetch"}
 	if must(t, c.PutGrant(ctx, grant)); !since.IsZero() {
 		t.Fatal("a cluster without a standby makes commands ask")
@@ -87,6 +87,18 @@ func TestATakingAwayWaitsForTheStandby(t *testing.T) {
 	}
 	must(t, c.PutGrant(ctx, grant))
 	must(t, c.AwaitStandby(t.Context(), since, func(string) { t.Error("it waits, although there is no copy to fail over to") }))
+	wantWait := func(why string, since time.Time) {
+		t.Helper()
+		giveUp, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		if err := c.AwaitStandby(giveUp, since, func(string) { cancel() }); !errors.Is(err, client.ErrNotCopied) {
+			t.Fatalf("%s: %v", why, err)
+		}
+	}
+	var first report.Marker
+	b.node.Peek(func(st *control.State) { first = report.FirstCopy(b.node.Identity().Cluster, st.Pair().GetSince()) })
+	must(t, first.Put(t.Context(), b.deps.Store))
+	wantWait("before the first copy is reported", since)
 
 	b.reportCopy()
 	eventually.True(t, "the state knows of the copy", func() (known bool) {
@@ -94,11 +106,10 @@ func TestATakingAwayWaitsForTheStandby(t *testing.T) {
 		return known
 	})
 	must(t, c.RemoveGrant(ctx, "g"))
-	giveUp, cancel := context.WithCancel(t.Context())
-	if err := c.AwaitStandby(giveUp, since, func(string) { cancel() }); !errors.Is(err, client.ErrNotCopied) {
-		t.Fatalf("without a report: %v", err)
-	}
+	wantWait("without a report", since)
 	must(t, c.AwaitStandby(t.Context(), since, func(string) { b.reportCopy() }))
+	must(t, c.PutShare(t.Context(), client.Share{Name: "more", Bucket: "mem://"}))
+	must(t, c.AwaitStandby(t.Context(), since, func(string) { t.Error("it waits for a change that takes nothing away") }))
 }
 
 func TestStatusIsReadyOnlyIfEveryAgentHasTriedTheStandby(t *testing.T) {
@@ -149,6 +160,8 @@ func TestWhatStatusSaysAboutTheCopy(t *testing.T) {
 		"another bucket":  {func(x *standbyFacts) { x.report.Standby = "mem://third" }, "unknown mem://second has no whole copy"},
 		"an earlier pair": {func(x *standbyFacts) { x.pair.Since = x.report.Time + 1 }, "unknown mem://second has no whole copy"},
 		"a fault":         {func(x *standbyFacts) { x.report.Faults = []string{"denied"} }, "0s isthmus standby run can't copy everything"},
+		"no control node": {func(x *standbyFacts) { x.report.Written = x.report.NodeWaited.Add(3 * time.Minute) }, "0s no control node waits"},
+		"a disabled key":  {func(x *standbyFacts) { x.report.Faults, x.report.KeyFails = []string{"disabled"}, true }, "0s !the secrets key"},
 		"older":           {func(x *standbyFacts) { x.report.Rules-- }, "0s isthmus standby run is older"},
 		"settled":         {func(x *standbyFacts) { x.pair.Failover = &controlpb.Failover{} }, "0s"},
 		"not compared":    {func(x *standbyFacts) { x.pair.Failover, x.report.LateKept = &controlpb.Failover{}, true }, "0s mem://second may have records"},

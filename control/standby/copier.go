@@ -147,7 +147,7 @@ func (c *copier) readCopy(ctx context.Context) (have *inventory, end position, e
 	f := &raft.Follower{Bucket: c.to.Bucket, ClusterID: c.meta.ClusterID, Incarnation: c.meta.Incarnation}
 	switch err := f.Read(ctx); {
 	case err == nil:
-		return inventoryOf(f.State()), position{index: f.Index(), time: f.State().Time()}, nil
+		return inventoryOf(f.State()), position{index: f.Index(), time: f.State().Time(), audit: f.State().LastAuditEvent()}, nil
 	case errors.Is(err, raft.ErrNotBegun):
 		return &inventory{}, end, nil
 	case errors.As(err, new(*journal.Gap)), errors.Is(err, objstore.ErrNotFound):

@@ -58,8 +58,8 @@ type session struct {
 	// Only the loop that writes the copy's journal uses these.
 	copy    journal.Copy
 	damaged bool // the copy's journal needs a snapshot, wherever it ends
-
-	checkedSecrets []byte // only compareSecrets uses them
+	// firstCopy is the marker that must come before any snapshot; empty: commands already know that there may be a copy.
+	firstCopy report.Marker
 
 	// The rest is guarded by mu.
 	read     position  // the newest state, once it has all its jobs
@@ -90,6 +90,8 @@ type session struct {
 	trimTo       uint64 // not 0: the index of a snapshot that has replaced parts
 	late         late
 
+	nodeWaited time.Time // as in a report
+
 	jobsFail bool             // as last logged
 	faults   map[string]fault // by loop
 	lost     map[string]loss  // by the key of a segment, or the prefix of a table
@@ -117,6 +119,9 @@ func (s *session) begin(ctx context.Context) (err error) {
 		return err
 	}
 	s.named = s.state.Pair().GetStandby().GetBucket()
+	if pair := s.state.Pair(); !pair.GetCopied() {
+		s.firstCopy = report.FirstCopy(s.Cluster, pair.GetSince())
+	}
 	s.late.note(s.state)
 	s.have, s.found, err = s.readCopy(ctx)
 	s.known = max(s.known, s.found.index)
@@ -140,6 +145,7 @@ func (s *session) run(ctx context.Context) error {
 	s.loop(ctx, "secrets", report.Interval, nil, s.every(time.Minute, s.compareSecrets))
 	s.loop(ctx, "archive", report.Interval, nil, s.copyArchive)
 	s.loop(ctx, "claims", report.Interval, nil, s.watchClaims())
+	s.loop(ctx, "nodes", report.Interval, nil, s.nodeWatcher())
 	s.loop(ctx, "reports", glance, nil, s.reporter())
 	s.group.wait()
 	s.start.release()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
@@ -39,6 +40,9 @@ func (s *session) extend(ctx context.Context) (err error) {
 	var start *snapshot
 	var entries []journal.Entry
 	var from, to position
+	if s.firstCopy != "" {
+		return s.announce(ctx)
+	}
 	s.locked(func() {
 		whole := s.whole()
 		if s.start != nil && s.start.at.index <= whole {
@@ -67,6 +71,25 @@ func (s *session) extend(ctx context.Context) (err error) {
 		return fmt.Errorf("write the copy's journal in %s: %w", s.to.Name, err)
 	}
 	return nil
+}
+
+// announce makes commands wait for the standby once the first snapshot could be stored. That snapshot must have all that they haven't waited for.
+func (s *session) announce(ctx context.Context) error {
+	var ready bool
+	if s.locked(func() { ready = s.start != nil && s.start.at.index <= s.whole() }); !ready {
+		return nil
+	}
+	if err := s.firstCopy.Put(ctx, s.from.store); err != nil {
+		return fmt.Errorf("%s: %w", s.from.Name, err)
+	}
+	err := s.ask(ctx, func(*control.State) {
+		s.skipping = s.start.at.index < s.read.index
+		s.takeSnapshots()
+	})
+	if err == nil {
+		s.firstCopy = ""
+	}
+	return err
 }
 
 func (s *session) append(ctx context.Context, from position, entries []journal.Entry, to position) error {
@@ -208,6 +231,8 @@ func (s *session) position() (copied position) {
 	return copied
 }
 
+var errKey = errors.New("a failover would fail with the --secrets-key of isthmus standby run")
+
 // compareSecrets asks for a snapshot if the cluster's keys have changed, since only snapshots have them.
 func (s *session) compareSecrets(ctx context.Context) error {
 	original, err := s.from.Secrets(ctx, s.meta.Incarnation)
@@ -221,12 +246,11 @@ func (s *session) compareSecrets(ctx context.Context) error {
 	if !bytes.Equal(original, copied) && (len(copied) > 0 || s.position().index > 0) { // otherwise the first snapshot brings them
 		s.locked(func() { s.periodicDue = true })
 	}
-	if s.CheckSecrets == nil || bytes.Equal(original, s.checkedSecrets) {
+	if s.CheckSecrets == nil || len(original) == 0 {
 		return nil
 	}
-	if err := s.CheckSecrets(ctx, s.meta.ClusterID, original); err != nil {
-		return fmt.Errorf("a failover would fail with the --secrets-key of isthmus standby run: %w", err)
+	if err := s.CheckSecrets(ctx, s.meta.ClusterID, original); err != nil { // each time, because a key can be disabled
+		return fmt.Errorf("%w: %w", errKey, err)
 	}
-	s.checkedSecrets = original
 	return nil
 }

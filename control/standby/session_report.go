@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,11 +13,14 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
 	// lasting is after how long an error that may pass counts as a fault.
 	lasting = 15 * time.Second
+	// nodeAsk is how often the control nodes at the standby's bucket must show that they still wait.
+	nodeAsk = 30 * time.Second
 	// maxText limits a line of a report, in bytes.
 	maxText = 600
 )
@@ -29,7 +33,7 @@ type fault struct {
 }
 
 func (f fault) counts(now time.Duration) bool {
-	passes := mayPass(f.err) || errors.Is(f.err, objstore.ErrNotFound) || errors.Is(f.err, errSuperseded)
+	passes := mayPass(f.err) || errors.Is(f.err, objstore.ErrNotFound) || errors.Is(f.err, errSuperseded) || errors.Is(f.err, errKey)
 	return f.err != nil && (!passes || now-f.since >= lasting)
 }
 
@@ -58,12 +62,10 @@ func (s *session) noteFault(loop string, err error) {
 func (s *session) describe() *report.Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	at := cmp.Or(s.copied, s.found)
 	r := &report.Report{
-		ClusterID: s.meta.ClusterID, Incarnation: s.meta.Incarnation, Standby: s.named, Index: s.copied.index, Time: s.copied.time, Rules: control.Rules,
-		LateKept: s.late.keeps(), LateTopics: s.late.topics, LateChanges: s.late.changes,
-	}
-	if r.Index == 0 {
-		r.Index, r.Time = s.found.index, s.found.time
+		ClusterID: s.meta.ClusterID, Incarnation: s.meta.Incarnation, Standby: s.named, Index: at.index, Time: at.time, Audit: at.audit,
+		Rules: control.Rules, NodeWaited: s.nodeWaited, LateKept: s.late.keeps(), LateTopics: s.late.topics, LateChanges: s.late.changes,
 	}
 	if !r.LateKept {
 		r.DeletedUntil = s.deletedUntil
@@ -71,7 +73,7 @@ func (s *session) describe() *report.Report {
 	now := s.Sched.Now()
 	for _, loop := range slices.Sorted(maps.Keys(s.faults)) {
 		if f := s.faults[loop]; f.counts(now) && !slices.Contains(r.Faults, shorten(f.err.Error())) {
-			r.Faults = append(r.Faults, shorten(f.err.Error()))
+			r.Faults, r.KeyFails = append(r.Faults, shorten(f.err.Error())), r.KeyFails || errors.Is(f.err, errKey)
 		}
 	}
 	if err := s.jobFault(now); err != nil && !slices.Contains(r.Faults, shorten(err.Error())) {
@@ -130,4 +132,24 @@ func (s *session) logJobFault() {
 		s.Logger.Warn("the copy has a fault, trying again", "error", err)
 	}
 	s.jobsFail = err != nil
+}
+
+// nodeWatcher returns a function that notes when a control node has last waited at the standby's bucket.
+func (s *session) nodeWatcher() func(context.Context) error {
+	marker, deleteAt, keep := report.NodeWaits(s.Cluster), sched.Never, time.Duration(0) // the first may be from long before this process
+	return func(ctx context.Context) error {
+		if deleteAt == sched.Never {
+			since, found, err := marker.Find(ctx, s.to.store)
+			if !found {
+				return err
+			}
+			s.locked(func() { s.nodeWaited = since })
+			deleteAt, keep = s.Sched.Now()+keep, nodeAsk
+		}
+		if s.Sched.Now() < deleteAt {
+			return nil
+		}
+		deleteAt = sched.Never
+		return s.to.store.Delete(ctx, string(marker))
+	}
 }

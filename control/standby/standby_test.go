@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/segment/canary"
@@ -557,4 +558,67 @@ func BenchmarkCopy(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestTheFirstCopyHasAllThatCommandsHaveNotWaitedFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newPair(t)
+		c.produce()
+		marker, goOn := string(report.FirstCopy("c", c.state.Pair().GetSince())), make(chan struct{})
+		c.eu.intercept(func(request, key string) error {
+			if request == "put" && key == marker {
+				<-goOn
+			}
+			return nil
+		})
+		c.start()
+		if r := c.report(); r.Index != 0 {
+			t.Fatalf("there is a copy before its marker: %+v", r)
+		}
+		c.produce()
+		close(goOn)
+		c.wantWhole(c.us)
+		have, err := c.direct(c.us).Journal(1).Contents(t.Context())
+		if must(t, err); !slices.Equal(have.States, []uint64{c.index}) || c.eu.get(marker) == nil {
+			t.Errorf("the first snapshot lacks an entry from before the marker: %+v", have)
+		}
+	})
+}
+
+func TestAReportSaysWhenAControlNodeHasLastWaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newPair(t)
+		c.start()
+		if r := c.report(); !r.NodeWaited.IsZero() {
+			t.Fatalf("without a node: %+v", r)
+		}
+		for range 3 {
+			now := time.Now()
+			must(t, report.NodeWaits("c").Put(t.Context(), c.us))
+			if c.report(); !c.report().NodeWaited.Equal(now) {
+				t.Fatalf("a node has waited at %v: %+v", now, c.report())
+			}
+		}
+	})
+}
+
+func TestAKeyThatIsDisabledLaterIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newPair(t)
+		var disabled atomic.Bool
+		c.config.CheckSecrets = func(context.Context, string, []byte) error {
+			if disabled.Load() {
+				return errors.New("disabled")
+			}
+			return nil
+		}
+		c.writeSnapshot("key")
+		c.start()
+		c.wantWhole(c.us)
+		disabled.Store(true)
+		time.Sleep(time.Minute)
+		if r := c.report(); !r.KeyFails {
+			t.Errorf("the report is %+v", r)
+		}
+	})
 }

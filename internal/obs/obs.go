@@ -114,8 +114,8 @@ func commandLine(args []string) http.HandlerFunc {
 	}
 }
 
-// ServeHealth serves only /healthz and /readyz, without any details, so that other machines may reach it in plain text.
-func ServeHealth(addr string, ready Ready) (*Server, error) {
+// serveHealth serves only /healthz and /readyz, without any details, so that other machines may reach it in plain text.
+func serveHealth(addr string, ready Ready) (*Server, error) {
 	listener, err := net.Listen("tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen for health checks on %s: %w (choose another address with --health)", addr, err)
@@ -132,8 +132,8 @@ func ServeHealth(addr string, ready Ready) (*Server, error) {
 	return serve(listener, mux), nil
 }
 
-// ServeMetrics serves only /metrics, so that Prometheus can read it from another machine, which must not reach the profiles.
-func ServeMetrics(addr string, gatherer prometheus.Gatherer) (*Server, error) {
+// serveMetrics serves only /metrics, so that Prometheus can read it from another machine, which must not reach the profiles.
+func serveMetrics(addr string, gatherer prometheus.Gatherer) (*Server, error) {
 	listener, err := net.Listen("tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen for Prometheus on %s: %w (choose another address with --metrics)", addr, err)

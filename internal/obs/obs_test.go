@@ -87,7 +87,7 @@ func TestLogIsJSONWithoutATerminal(t *testing.T) {
 }
 
 func TestMetricsAloneShowNoProfiles(t *testing.T) {
-	s, err := ServeMetrics("127.0.0.1:0", NewRegistry())
+	s, err := serveMetrics("127.0.0.1:0", NewRegistry())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestMetricsAloneShowNoProfiles(t *testing.T) {
 
 func TestHealthChecksTellNoDetails(t *testing.T) {
 	var fault error
-	s, err := ServeHealth("127.0.0.1:0", func() error { return fault })
+	s, err := serveHealth("127.0.0.1:0", func() error { return fault })
 	if err != nil {
 		t.Fatal(err)
 	}

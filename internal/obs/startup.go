@@ -21,8 +21,11 @@ func Latch(check Ready) Ready {
 	}
 }
 
-// HandleStartup adds /startupz. A server of ServeHealth leaves out the reason, as for /readyz.
-func (s *Server) HandleStartup(started Ready) {
+// handleStartup adds /startupz. A server of serveHealth leaves out the reason, as for /readyz.
+func (s *Server) handleStartup(started Ready) {
+	if started == nil {
+		return
+	}
 	s.mux.HandleFunc("GET /startupz", func(w http.ResponseWriter, _ *http.Request) {
 		switch err := started(); {
 		case err == nil:

@@ -33,6 +33,10 @@ type Report struct {
 	// Index is the last entry that a failover would have, and Time the state time after it. Both are 0 if no whole copy is known.
 	Index uint64 `json:"index"`
 	Time  int64  `json:"time"`
+	// Audit is the number of the last audit event at Index.
+	Audit uint64 `json:"audit"`
+	// NodeWaited is when a control node was last known to wait at the standby's bucket, by that bucket's clock.
+	NodeWaited time.Time `json:"node_waited,omitzero"`
 	// DeletedUntil is a state time. The copy has no object that the cluster had stopped using by then. It is 0 if that is unknown, and
 	// while late records are kept.
 	DeletedUntil int64 `json:"deleted_until"`
@@ -40,6 +44,8 @@ type Report struct {
 	Rules uint32 `json:"rules"`
 	// Faults say why the copy doesn't advance, or what it lacks.
 	Faults []string `json:"faults,omitempty"`
+	// KeyFails says that one of them would stop a failover, however good the copy is.
+	KeyFails bool `json:"key_fails,omitempty"`
 
 	// LateKept says that the standby's bucket keeps what a failover has left behind there, or that it has yet to be compared.
 	LateKept bool `json:"late_kept"`

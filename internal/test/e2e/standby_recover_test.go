@@ -40,14 +40,11 @@ func TestStandbyRecover(t *testing.T) {
 		}
 		return c
 	}
-	p.isthmus("topic", "create", "events", "other", "--partitions", "1")
+	p.isthmus("topic", "create", "events", "--partitions", "1")
 	committed := transact("committed")
 	transact("open")
 	records("produce", "events", "--value", "copied")
-	eventually.True(t, "the copy has the records", func() bool { // a deletion fails unless the copy gets it in time
-		_, err := run("topic", "delete", "other", "--yes")
-		return err == nil
-	})
+	p.awaitCopy()
 	p.copying.Kill()
 
 	schema := filepath.Join(p.dir, "order.avsc")
@@ -56,7 +53,6 @@ func TestStandbyRecover(t *testing.T) {
 		t.Fatal(err)
 	}
 	records("produce", "events", "--value", "late")
-	time.Sleep(2 * time.Second) // within a second of the deletion, other commands would wait for the copy too
 	p.isthmus("topic", "create", "orders", "--partitions", "2")
 	p.isthmus("schema", "add", "orders", schema)
 	records("produce", "orders", "--partition", "1", "--schema", "latest", "--value", `{"id": 7}`)

@@ -22,15 +22,24 @@ import (
 // pairedCluster has a diskless node at each of two buckets, and a copying process. Its agents know both nodes.
 type pairedCluster struct {
 	*cluster
-	key     string
-	eu, us  string
-	nodes   []*controlNode // of eu, and of us
-	copying *process
+	key         string
+	eu, us      string
+	nodes       []*controlNode // of eu, and of us
+	copying     *process
+	copyingHTTP string
 }
 
 func startPaired(t *testing.T) *pairedCluster {
+	p := startUnpaired(t, "", "")
+	p.pair()
+	return p
+}
+
+// startUnpaired takes the options of both buckets' URLs.
+func startUnpaired(t *testing.T, euOptions, usOptions string) *pairedCluster {
 	c, key := disklessCluster(t)
-	p := &pairedCluster{cluster: c, key: key, eu: c.bucket, us: "file://" + filepath.Join(t.TempDir(), "us"), nodes: newNodes(t, 2)}
+	c.bucket += euOptions
+	p := &pairedCluster{cluster: c, key: key, eu: c.bucket, us: "file://" + filepath.Join(t.TempDir(), "us") + usOptions, nodes: newNodes(t, 2)}
 	c.address = p.nodes[0].address + "," + p.nodes[1].address
 	c.startDiskless(p.nodes[0], key)
 	c.bucket = p.us
@@ -44,9 +53,13 @@ func startPaired(t *testing.T) *pairedCluster {
 	}
 	c.meet()
 	c.analytics = c.prod
-	c.isthmus("standby", "create", p.us)
-	p.copying = start(t, nil, c.bin, "standby", "run", "--buckets", p.eu+","+p.us, "--secrets-key", key, "--http", freeport.Of(t))
 	return p
+}
+
+func (p *pairedCluster) pair() {
+	p.isthmus("standby", "create", p.us)
+	p.copyingHTTP = freeport.Of(p.t)
+	p.copying = start(p.t, nil, p.bin, "standby", "run", "--buckets", p.eu+","+p.us, "--secrets-key", p.key, "--http", p.copyingHTTP)
 }
 
 // move runs a switch or a failover, and returns its output in one line.
@@ -55,6 +68,17 @@ func (p *pairedCluster) move(how, to string, more ...string) (string, error) {
 	said, err := exec.CommandContext(p.t.Context(), p.bin, args...).CombinedOutput()
 	p.t.Logf("isthmus standby %s:\n%s", how, said)
 	return strings.Join(strings.Fields(string(said)), " "), err
+}
+
+// awaitCopy returns when a failover would have all that was acknowledged so far. A deletion waits for the copy, once there is one.
+func (p *pairedCluster) awaitCopy() {
+	p.t.Helper()
+	eventually.True(p.t, "status knows that a failover would work", func() bool {
+		said, _ := exec.CommandContext(p.t.Context(), p.bin, "status", "--control", p.address).CombinedOutput() // it fails while there is a problem
+		return strings.Contains(string(said), "✓ A failover to")
+	})
+	p.isthmus("topic", "create", "scratch")
+	p.isthmus("topic", "delete", "scratch", "--yes")
 }
 
 // switchTo waits until the copy allows a switch.
@@ -112,10 +136,7 @@ func TestStandbyFailover(t *testing.T) {
 	p.isthmus("topic", "create", "events", "--partitions", "1")
 	send := func(value string) { write(t, p.prod, &kgo.Record{Topic: "events", Value: []byte(value)}) }
 	send("copied")
-	p.isthmus("topic", "create", "other")
-	eventually.True(t, "the copy has the record", func() bool { // a deletion fails unless the copy gets it in time
-		return exec.CommandContext(t.Context(), p.bin, "topic", "delete", "other", "--yes", "--control", p.address).Run() == nil
-	})
+	p.awaitCopy()
 	p.copying.Kill()
 	send("late")
 

@@ -144,24 +144,9 @@ func (c *Catalog) serve(s *http.Server, l net.Listener) {
 }
 
 func (c *Catalog) serveOperators(config *Config, registry *prometheus.Registry) error {
-	for _, s := range []struct {
-		address string
-		serve   func() (*obs.Server, error)
-	}{
-		{config.HTTP, func() (*obs.Server, error) { return obs.Serve(config.HTTP, registry, c.ready, c.warnings) }},
-		{config.Health, func() (*obs.Server, error) { return obs.ServeHealth(config.Health, c.ready) }},
-		{config.Metrics, func() (*obs.Server, error) { return obs.ServeMetrics(config.Metrics, registry) }},
-	} {
-		if s.address == "" {
-			continue
-		}
-		server, err := s.serve()
-		if err != nil {
-			return err
-		}
-		c.servers = append(c.servers, server)
-	}
-	return nil
+	servers := &obs.Servers{}
+	c.servers = append(c.servers, servers)
+	return servers.Start(obs.Routes{HTTP: config.HTTP, Health: config.Health, Metrics: config.Metrics, Gatherer: registry, Ready: c.ready, Warnings: c.warnings})
 }
 
 // every runs work now and then in the background, until ctx ends.

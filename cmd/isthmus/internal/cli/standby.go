@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -22,9 +21,11 @@ func (o *Operator) awaitingStandby(ctx context.Context, work func(context.Contex
 			first = sent
 		}
 	}
-	life := o.Life
-	o.Life = client.AfterPairedChange(life, changed)
-	err := work(client.AfterPairedChange(ctx, changed))
+	// A repeated command may find nothing to do, although the standby still lacks what its first run did. All that take away have --yes.
+	dry := o.Flags().Lookup("dry-run")
+	life, mayRepeat := o.Life, o.Flags().Lookup("yes") != nil && (dry == nil || dry.Value.String() != "true")
+	o.Life = client.AfterPairedChange(life, mayRepeat, changed)
+	err := work(client.AfterPairedChange(ctx, mayRepeat, changed))
 	mu.Lock()
 	since := first
 	mu.Unlock()
@@ -39,7 +40,6 @@ func (o *Operator) awaitingStandby(ctx context.Context, work func(context.Contex
 	if late == nil {
 		return err
 	}
-	late = fmt.Errorf("%w\nA repeated command that changes nothing doesn't wait again, so its success says nothing about the standby", late)
 	if errors.Is(err, ErrAnswered) { // which would hide the message
 		return late
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/change/setup"
@@ -290,7 +291,9 @@ func newStandbyDelete() *cobra.Command {
 empty its buckets yourself. Until then they keep all records, also those that are erased later.`,
 		Example: `  isthmus standby delete`,
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "give up the late records that the old bucket may have after a failover")
+	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
+		f.BoolVar(&force, "force", false, "give up the late records that the old bucket may have after a failover")
+	})
 	roles := setup.NewFlags()
 	roles.Add(cmd.Flags())
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -71,6 +70,9 @@ func (c *copying) validate() error {
 	if place.Of(c.buckets[0]) == place.Of(c.buckets[1]) {
 		return errors.New("--buckets names the same bucket twice")
 	}
+	if c.secretsKey == "" {
+		return errors.New("name the key that a failover would use with --secrets-key, so that status knows whether it works")
+	}
 	return errors.Join(shares.CheckBucket(c.buckets[0]), shares.CheckBucket(c.buckets[1]), segment.CheckName("cluster", c.cluster))
 }
 
@@ -99,50 +101,23 @@ func (c *copying) run(ctx context.Context, otlp telemetry.Config, log *slog.Logg
 		pair[i] = standby.Bucket{Store: store, URL: url, OpenTable: dynamo.Open, WithoutTable: c.withoutTable}
 	}
 	config := standby.Config{Cluster: c.cluster, Open: openPlace, Sched: sched.Machine(), Logger: exporter.Log}
-	if c.secretsKey != "" {
-		key, err := seal.Open(c.secretsKey)
-		if err != nil {
-			return fmt.Errorf("--secrets-key: %w", err)
-		}
-		config.CheckSecrets = func(ctx context.Context, clusterID string, sealed []byte) error {
-			_, err := key.Unseal(ctx, clusterID, sealed)
-			return err
-		}
+	key, err := seal.Open(c.secretsKey)
+	if err != nil {
+		return fmt.Errorf("--secrets-key: %w", err)
+	}
+	config.CheckSecrets = func(ctx context.Context, clusterID string, sealed []byte) error {
+		_, err := key.Unseal(ctx, clusterID, sealed)
+		return err
 	}
 	p := standby.New(config, pair[0], pair[1])
 	if err := p.Register(registry); err != nil {
 		return fmt.Errorf("register metrics: %w", err)
 	}
-	servers, err := c.serve(registry, p)
-	if err == nil {
+	var servers obs.Servers
+	if err = servers.Start(obs.Routes{HTTP: c.http, Health: c.health, Metrics: c.metrics, Gatherer: registry, Ready: p.Ready}); err == nil {
 		p.Run(ctx)
 	}
 	stop, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	for _, s := range servers {
-		err = errors.Join(err, s.Close(stop))
-	}
-	return err
-}
-
-// serve starts the HTTP servers. It returns those that it has started, also with an error.
-func (c *copying) serve(registry *prometheus.Registry, p *standby.Process) (servers []*obs.Server, err error) {
-	for _, s := range []struct {
-		address string
-		serve   func() (*obs.Server, error)
-	}{
-		{c.http, func() (*obs.Server, error) { return obs.Serve(c.http, registry, p.Ready, nil) }},
-		{c.health, func() (*obs.Server, error) { return obs.ServeHealth(c.health, p.Ready) }},
-		{c.metrics, func() (*obs.Server, error) { return obs.ServeMetrics(c.metrics, registry) }},
-	} {
-		if s.address == "" {
-			continue
-		}
-		server, err := s.serve()
-		if err != nil {
-			return servers, err
-		}
-		servers = append(servers, server)
-	}
-	return servers, nil
+	return errors.Join(err, servers.Close(stop))
 }
