@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
@@ -67,6 +70,39 @@ func TestAnAgentTriesTheSecondBucketInEachRole(t *testing.T) {
 	for _, role := range []string{"jobs", "fetch", "produce"} {
 		if try(role, client.BucketPlace{Bucket: keyed.Bucket + "?faults=error:1"}) == nil {
 			t.Errorf("%s works at a bucket that fails", role)
+		}
+	}
+}
+
+// deniesReads is a bucket at AWS that denies all reads, and names the permission that they lack.
+type deniesReads struct {
+	objstore.Store
+	lacks string
+}
+
+func (b deniesReads) GetRange(context.Context, string, int64, int64) ([]byte, error) {
+	return nil, fmt.Errorf("%w: the role is not authorized to perform: %s", objstore.ErrDenied, b.lacks)
+}
+
+// For a missing object AWS names s3:ListBucket, which no reader has. That says nothing about the role, so it must not look like a denial.
+func TestAReaderTellsAnEmptySecondBucketFromADenial(t *testing.T) {
+	for _, c := range []struct {
+		lacks, key string
+		want       error
+	}{
+		{"s3:ListBucket", "", errNothingToRead},
+		{"s3:ListBucket", "second", canary.ErrUnmarked},
+		{"s3:GetObject", "", objstore.ErrDenied},
+	} {
+		share := client.Share{Name: "orders", Bucket: "file://" + t.TempDir(), KMSKey: c.key}
+		a := agentWith(t, share)
+		a.stores.Open = func(ctx context.Context, url string, by open.Access) (objstore.Store, error) {
+			store, err := open.With(ctx, url, by)
+			return deniesReads{store, c.lacks}, err
+		}
+		err := a.stores.probe(t.Context(), share, client.ShareRole{Role: "fetch"})
+		if !errors.Is(err, c.want) || errors.Is(err, objstore.ErrDenied) != errors.Is(c.want, objstore.ErrDenied) {
+			t.Errorf("without %s, and with the key %q: %v, want %v", c.lacks, c.key, err, c.want)
 		}
 	}
 }

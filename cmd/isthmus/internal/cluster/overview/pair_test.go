@@ -38,3 +38,15 @@ func TestRolesThatNobodyHasTriedGetNoTick(t *testing.T) {
 		t.Error(x)
 	}
 }
+
+func TestStatusHasALineForTheStandby(t *testing.T) {
+	const line = " A failover to s3://us would lose the last 2 s."
+	status := &client.Status{}
+	if r := newReport(status, &client.Activity{}); strings.Contains(r.Short()+r.Screen(), "failover") {
+		t.Errorf("without a standby:\n%s\n%s", r.Short(), r.Screen())
+	}
+	status.Standby = &client.StandbyStatus{Bucket: "s3://us", Ready: true, LagMs: new(int64(2000))}
+	if r := newReport(status, &client.Activity{}); !strings.Contains(r.Short(), MarkYes+line) || !strings.Contains(r.Screen(), "standby "+line) {
+		t.Errorf("want %q in:\n%s\n%s", line, r.Short(), r.Screen())
+	}
+}
