@@ -78,4 +78,9 @@ var standbyRaceMutants = []Mutant{
 		File: "control/standby/session_follow.go", In: "(*session).SegmentChanged", Seeds: 5,
 		Old: "j.dead = true", New: "if j.dead = true; $on { return }",
 	},
+	{
+		Name: "begin a copy with a state from before its marker", Breaks: "I23: a failover undoes no command that hasn't waited for the first copy",
+		File: "control/standby/session_journal.go", In: "(*session).announce", Seeds: 5,
+		Old: "s.start.at.index < s.read.index", New: "s.start.at.index < s.read.index && !$on",
+	},
 }

@@ -32,6 +32,8 @@ type standbyChecks struct {
 	died     map[string]int64      // the state time at which the cluster has stopped using a segment
 	report   *report.Report        // the last one
 	restores int
+	// announced has the end of the journal at the time when each marker of a first copy was stored. Commands before that haven't waited.
+	announced map[report.Marker]uint64
 
 	// After the failover.
 	old       *pairLog
@@ -49,7 +51,9 @@ type copiedLog struct {
 }
 
 func newStandbyChecks(p *standbyPair) *standbyChecks {
-	return &standbyChecks{p: p, w: p.w, copies: map[uint32]*copiedLog{}, files: map[string][]string{}, died: map[string]int64{}}
+	return &standbyChecks{
+		p: p, w: p.w, copies: map[uint32]*copiedLog{}, files: map[string][]string{}, died: map[string]int64{}, announced: map[report.Marker]uint64{},
+	}
 }
 
 func (k *standbyChecks) begin(l *pairLog) {
@@ -79,6 +83,8 @@ func (k *standbyChecks) second() *pairBucket { return k.p.buckets[1-k.p.active] 
 func (k *standbyChecks) stored(by *standbyProcess, b *pairBucket, key string, body []byte) {
 	switch {
 	case strings.HasPrefix(key, segment.MetaKey(clusterName, "standby/settled")):
+	case strings.HasPrefix(key, segment.MetaKey(clusterName, "standby/first-copy/")):
+		k.announced[report.Marker(key)] = k.p.log.stored
 	case strings.HasPrefix(key, segment.MetaKey(clusterName, "standby/")):
 		r := &report.Report{}
 		if err := json.Unmarshal(body, r); err != nil {
@@ -137,6 +143,9 @@ func (k *standbyChecks) restore(b *pairBucket, c *copiedLog) {
 		w.violated("I23: the copy has gone back from entry %d to %d", c.index, f.Index())
 	case f.Index() == c.index:
 		return
+	}
+	if from, marked := k.announced[report.FirstCopy(clusterName, f.State().Pair().GetSince())]; !marked || f.Index() < from {
+		w.violated("I23: the copy ends at entry %d, and lacks commands that haven't waited for it; its marker came after entry %d: %t", f.Index(), from, marked)
 	}
 	c.index, c.needed, k.newest = f.Index(), k.neededBy(f.State(), b), c
 	k.restores++

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/standby"
+	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
@@ -33,6 +34,7 @@ func runStandbyRaces(seed uint64) Outcome {
 	all := Outcome{Seen: map[string]int{}}
 	for i, script := range []func(*standbyRace){
 		(*standbyRace).sweepBesideACopy, (*standbyRace).objectDeletedFirst, (*standbyRace).partBesideASkip, (*standbyRace).objectsStoredLate,
+		(*standbyRace).changeBeforeTheFirstCopy,
 	} {
 		r := newStandbyRace(rand.New(rand.NewPCG(seed, 0x57a9db7ace+uint64(i))))
 		script(r)
@@ -148,6 +150,15 @@ func (r *standbyRace) objectsStoredLate() {
 		r.await(r.checks.differs)
 		r.pass(20 * time.Second) // for a sweep that a skip has caused
 	}
+}
+
+// changeBeforeTheFirstCopy logs a command when the first snapshot is ready, and its marker isn't there yet. Such a command doesn't wait.
+func (r *standbyRace) changeBeforeTheFirstCopy() {
+	marker := r.a.holdRequest(r.eu, "put "+string(report.FirstCopy(clusterName, r.log.state.Pair().GetSince())))
+	r.a.start()
+	r.reach(marker)
+	r.trimAllBut(0)
+	marker.release()
 }
 
 func (r *standbyRace) must(c *controlpb.Command) state.Result {
