@@ -47,6 +47,7 @@ func TestStandbyPage(t *testing.T) {
 	r.follow(r.section("Switch", 1)...)
 	r.orders("switched")
 
+	r.shows("isthmus status", "✓ A failover to") // before the first copy in this direction, nothing waits
 	r.shop.run("isthmus topic create scratch --share orders")
 	r.shop.run("isthmus topic delete scratch --yes") // which waits for the copy
 	copier.Kill()
