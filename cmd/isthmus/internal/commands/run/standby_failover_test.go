@@ -59,7 +59,8 @@ func newFailover(t *testing.T) (m *moving, o raft.RestoreOptions, old raft.Bucke
 	if err := errors.Join(second.MakeCopy(t.Context(), raft.Claimed{}, "id", 1), second.Journal(1).WriteState(t.Context(), about, write)); err != nil {
 		t.Fatal(err)
 	}
-	return m, raft.RestoreOptions{Diskless: true, NodeID: "1", Cluster: m.Cluster, Store: second.Store, Bucket: m.BucketURL, Logger: m.log, Pause: time.Millisecond}, old
+	o = raft.RestoreOptions{Diskless: true, NodeID: "1", Cluster: m.Cluster, Store: second.Store, Bucket: m.BucketURL, Logger: m.log, Pause: time.Millisecond}
+	return m, o, old
 }
 
 func TestAFailoverTriesASwitchUnlessItIsWithoutTheOldBucket(t *testing.T) {
