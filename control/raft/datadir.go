@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/diskspace"
 	"github.com/isthmusdata/isthmus/internal/durable"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // nodeFormat is the version of the data directory's layout. Format 1 had no checksums; load upgrades it.
@@ -24,6 +25,9 @@ const nodeFormat = 2
 
 // nodeChecksum is the end of node.json. It replaces the line break and the brace.
 const nodeChecksum = ",\n  \"checksum\": \"%08x\"\n}\n"
+
+// unfinishedFile marks a directory that has only what a restore has written, so the next restore may empty it. It ends by becoming node.json.
+const unfinishedFile = "restoring"
 
 // maxNodeFile is the maximum size of node.json, in bytes.
 const maxNodeFile = 64 << 10
@@ -140,8 +144,11 @@ func (d *dataDir) identity(cluster, node string) (Identity, error) {
 }
 
 func (d *dataDir) create(cluster, node string) (Identity, error) {
+	if d.has(unfinishedFile) {
+		return Identity{}, fmt.Errorf("a restore, switch or failover has not finished data directory %s: run that command again", d.path)
+	}
 	for _, name := range []string{"log.db", "snapshots", "ca"} {
-		if _, err := os.Stat(filepath.Join(d.path, name)); err == nil {
+		if d.has(name) {
 			return Identity{}, d.refuse(incompleteDir("there is " + name + " and no node.json"))
 		}
 	}
@@ -199,17 +206,67 @@ func (d *dataDir) refuse(err error) error {
 }
 
 // store replaces node.json atomically.
-func (d *dataDir) store(id Identity) error {
+func (d *dataDir) store(id Identity) error { return d.storeAs("node.json", id) }
+
+func (d *dataDir) storeAs(name string, id Identity) error {
 	raw, err := json.MarshalIndent(id, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode node.json: %w", err)
 	}
 	raw = filesum.Add(bytes.TrimSuffix(raw, []byte("\n}")), nodeChecksum)
-	path := filepath.Join(d.path, "node.json")
+	path := filepath.Join(d.path, name)
 	if err := durable.Replace(path, raw); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
+}
+
+func (d *dataDir) has(name string) bool {
+	_, err := os.Stat(filepath.Join(d.path, name))
+	return err == nil
+}
+
+// beginRestore marks an empty directory as unfinished, or empties one that is.
+func (d *dataDir) beginRestore() error {
+	if d.has(unfinishedFile) && !d.has("node.json") {
+		return d.empty()
+	}
+	files, err := os.ReadDir(d.path)
+	if err != nil {
+		return fmt.Errorf("read data directory %s: %w", d.path, err)
+	}
+	for _, f := range files {
+		if f.Name() != "lock" {
+			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is intact, start it with isthmus control --data-dir %s",
+				d.path, f.Name(), shell.Quote(d.path))
+		}
+	}
+	if err := os.WriteFile(filepath.Join(d.path, unfinishedFile), nil, 0o600); err != nil {
+		return fmt.Errorf("write data directory %s: %w", d.path, err)
+	}
+	return d.sync()
+}
+
+// empty removes what a restore has written, but for its mark.
+func (d *dataDir) empty() error {
+	files, err := os.ReadDir(d.path)
+	for _, f := range files {
+		if f.Name() != "lock" && f.Name() != unfinishedFile {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(d.path, f.Name())))
+		}
+	}
+	return err
+}
+
+// finishRestore replaces the mark by node.json in one step. A mark that stayed could let a restore delete a node's log.
+func (d *dataDir) finishRestore(id Identity) error {
+	if err := d.storeAs(unfinishedFile, id); err != nil {
+		return err
+	}
+	if err := os.Rename(filepath.Join(d.path, unfinishedFile), filepath.Join(d.path, "node.json")); err != nil {
+		return fmt.Errorf("write data directory %s: %w", d.path, err)
+	}
+	return d.sync()
 }
 
 // sync syncs the directory, so that new file names survive a crash.

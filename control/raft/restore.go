@@ -20,7 +20,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/logtable"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/objstore"
-	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // lostTerms is how many terms a restore skips, because lost entries may belong to later terms.
@@ -28,7 +27,7 @@ const lostTerms = 32
 
 // RestoreOptions specify what to restore, and where.
 type RestoreOptions struct {
-	// Dir is the new data directory. It must be empty or missing.
+	// Dir is the new data directory. It must be empty or missing, or be that of a restore that was killed.
 	Dir string
 	// Diskless restores to the bucket alone, for OpenDiskless. Dir is then ignored.
 	Diskless bool
@@ -88,7 +87,7 @@ type Restored struct {
 
 	options RestoreOptions
 	dir     *dataDir
-	ownsDir bool // it was empty
+	ownsDir bool // it is marked as unfinished
 	machine *machine
 	claim   *claim
 	gone    uint32 // a later incarnation whose objects were all deleted, or 0
@@ -159,11 +158,13 @@ func newRestored(o RestoreOptions) (_ *Restored, err error) {
 	r := &Restored{options: o, claim: &claim{store: o.Store, bucket: o.Bucket, dir: o.Dir, log: o.Logger}}
 	if o.Diskless {
 		r.options.Dir = "the bucket"
-	} else if r.dir, err = openDir(o.Dir); err != nil {
+		return r, nil
+	}
+	if r.dir, err = openDir(o.Dir); err != nil {
 		return nil, err
 	}
 	defer r.closeAfter(&err)
-	if err := r.checkEmpty(); err != nil {
+	if err := r.dir.beginRestore(); err != nil {
 		return nil, err
 	}
 	r.ownsDir = true
@@ -174,22 +175,6 @@ func (r *Restored) closeAfter(err *error) {
 	if *err != nil {
 		*err = errors.Join(*err, r.Close())
 	}
-}
-
-func (r *Restored) checkEmpty() error {
-	if r.dir == nil {
-		return nil
-	}
-	files, err := os.ReadDir(r.dir.path)
-	if err != nil {
-		return fmt.Errorf("read data directory %s: %w", r.dir.path, err)
-	}
-	for _, f := range files {
-		if f.Name() != "lock" {
-			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is intact, start it with isthmus control --data-dir %s", r.dir.path, f.Name(), shell.Quote(r.dir.path))
-		}
-	}
-	return nil
 }
 
 // incarnations returns the first and the last incarnation that were claimed in the bucket. A backup can be restored to a
@@ -441,7 +426,7 @@ func (r *Restored) Save(ctx context.Context) error {
 	if err := r.writeDir(about.Index, about.Term); err != nil {
 		return fmt.Errorf("write data directory %s: %w", r.dir.path, err)
 	}
-	return errors.Join(r.dir.store(r.Identity), r.Close())
+	return errors.Join(r.dir.finishRestore(r.Identity), r.Close())
 }
 
 func (r *Restored) writeDir(index, term uint64) error {
@@ -477,18 +462,14 @@ func (r *Restored) Close() error {
 	}
 	dir := r.dir
 	r.dir = nil
-	if _, err := os.Stat(filepath.Join(dir.path, "node.json")); err == nil {
+	if dir.has("node.json") {
 		return dir.Close()
 	}
-	var faults []error
+	var err error
 	if r.ownsDir {
-		files, err := os.ReadDir(dir.path)
-		faults = append(faults, err)
-		for _, f := range files {
-			if f.Name() != "lock" {
-				faults = append(faults, os.RemoveAll(filepath.Join(dir.path, f.Name())))
-			}
+		if err = dir.empty(); err == nil {
+			err = os.Remove(filepath.Join(dir.path, unfinishedFile))
 		}
 	}
-	return errors.Join(append(faults, os.Remove(filepath.Join(dir.path, "lock")), dir.Close())...)
+	return errors.Join(err, os.Remove(filepath.Join(dir.path, "lock")), dir.Close())
 }

@@ -437,3 +437,27 @@ func TestAFailedRestoreLeavesItsDirectoryEmpty(t *testing.T) {
 		t.Errorf("the directory has %v: %v", files, err)
 	}
 }
+
+func TestAKilledSwitchCanBeRepeatedInItsDirectory(t *testing.T) {
+	t.Parallel()
+	eu, us, first := newPair(t)
+	eu.must(first.Close())
+	disk, o := newBed(t), us.switchOptions()
+	disk.config.Dir, disk.deps.Store = filepath.Join(t.TempDir(), "new"), us.store
+	o.Diskless, o.Dir, o.Pause = false, disk.config.Dir, time.Millisecond
+	r, err := Switch(t.Context(), o)
+	us.must(err)
+	us.must(errors.Join(r.writeDir(r.Index, 1), r.dir.Close())) // the kernel only releases the lock
+	_, err = (&dataDir{path: o.Dir}).identity("main", "1")
+	us.refuses(err, "run that command again")
+
+	us.must(us.save(Switch(t.Context(), o)))
+	n := disk.lead()
+	if fmt.Sprint(shares(n)) != "[default]" {
+		t.Errorf("the node has the shares %v", shares(n))
+	}
+	disk.close(n)
+	us.must(os.Remove(filepath.Join(o.Dir, "node.json")))
+	_, err = newRestored(o.RestoreOptions)
+	us.refuses(err, "is not empty")
+}
