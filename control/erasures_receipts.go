@@ -21,6 +21,9 @@ const erasureStep = 3 * 60 * base.Minute
 
 // Receipts gives the receipts of the erasures that a person sees.
 type Receipts struct {
+	// LateKept says that the standby's bucket keeps late records, or may. Only the report of the copying process tells that.
+	LateKept bool
+
 	s         *State
 	rights    access.Rights
 	now       int64
@@ -29,7 +32,7 @@ type Receipts struct {
 
 // Receipts returns a reader of receipts. Use it only while the state is locked.
 func (s *State) Receipts(rights access.Rights, now int64) *Receipts {
-	return &Receipts{s, rights, now, sync.OnceValue(s.sharesWithWorkers)}
+	return &Receipts{s: s, rights: rights, now: now, hasWorker: sync.OnceValue(s.sharesWithWorkers)}
 }
 
 func (x *Receipts) sees(e *controlpb.Erasure) bool {
@@ -112,13 +115,16 @@ func (x *Receipts) receipt(e *controlpb.Erasure) *controlpb.Receipt {
 // waitForStandby changes the receipt of an erasure that has ended only in the active bucket.
 func (x *Receipts) waitForStandby(r *controlpb.Receipt) {
 	what := "isthmus standby run to delete the old objects in " + place.Name(x.s.Pair().GetStandby().GetBucket())
-	if x.s.Pair().GetFailover() != nil {
-		what += ", which it does only when no late records are left there (isthmus recover)"
+	r.State = controlpb.ErasureState_ERASURE_STATE_RUNNING
+	if p := x.s.Pair(); p.GetFailover() != nil && p.GetErasedUntil() <= p.GetSince() { // a later time shows that all was settled
+		if what += ", which it does only when no late records are left there (isthmus recover)"; x.LateKept {
+			r.State = controlpb.ErasureState_ERASURE_STATE_INCOMPLETE // waiting doesn't help: a person must decide
+		}
 	}
 	if x.now > r.GetErasure().GetEnded()+erasureStep {
 		r.Overdue = "it waits for " + what
 	}
-	r.State, r.Erasure.Ended = controlpb.ErasureState_ERASURE_STATE_RUNNING, 0
+	r.Erasure.Ended = 0
 	for _, c := range r.GetCopies() {
 		if c.WaitsFor, c.Copy.Deleted = what, 0; c.GetCopy().GetTable() != nil {
 			c.TableWaitsFor, c.Copy.Table.Deleted = what, 0

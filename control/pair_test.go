@@ -216,6 +216,30 @@ func TestAnErasureThatAwaitsTheStandbyKeepsItsReceipt(t *testing.T) {
 	b.equal([]bool{b.receipt(older) != nil, b.receipt(newer) != nil}, "[true false]")
 }
 
+func TestAnErasureIsIncompleteWhileLateRecordsAreKept(t *testing.T) {
+	b := newPairBedIn(t, "mem://eu")
+	b.ok(pairing(bucketAt("mem://us", "")))
+	b.SwapBuckets(&controlpb.Failover{Incarnation: 1})
+	n := b.erase(15)
+	for b.erasures.erasure(n).GetEnded() == 0 && b.now < 1e8 {
+		b.run(time.Minute)
+	}
+	states := func() (all []string) {
+		for _, kept := range []bool{false, true} {
+			x := b.Receipts(access.Rights{Admin: true}, b.now)
+			x.LateKept = kept
+			all = append(all, strings.TrimPrefix(x.Of(n).GetState().String(), "ERASURE_STATE_"))
+		}
+		return all
+	}
+	b.equal(states(), "[RUNNING INCOMPLETE]")
+	for i, want := range []string{"[RUNNING RUNNING]", "[DONE DONE]"} { // a process that has just started says that it may keep some
+		progress := &controlpb.CopyProgress{Since: b.Pair().GetSince(), DeletedUntil: b.erasures.erasure(n).GetEnded() - 1 + int64(i)}
+		b.ok(&controlpb.PairCommand{Change: &controlpb.PairCommand_Progress{Progress: progress}})
+		b.equal(states(), want)
+	}
+}
+
 func TestOnlyWhoHasTakenSomethingAwayWaits(t *testing.T) {
 	b := newPairBed(t)
 	took := func(who string, since int64) bool { return b.TookAway(who, 0, since, func(int) {}) }

@@ -63,6 +63,10 @@ func (s *erasuresService) ListErasures(ctx context.Context, r *controlpb.ListEra
 	answer := &controlpb.ListErasuresResponse{}
 	err = s.turn(ctx, true, func(st *control.State) {
 		receipts := st.Receipts(rights, s.node.Now())
+		if t := s.term.Load(); t != nil {
+			seen := t.standby.of(st.Pair())
+			receipts.LateKept = seen.done && (seen.report == nil || seen.report.LateKept)
+		}
 		if r.GetNumber() == 0 {
 			answer.Receipts, answer.More = receipts.List(r.GetBefore(), receiptsPage)
 		} else if one := receipts.Of(r.GetNumber()); one != nil {

@@ -66,4 +66,7 @@ func TestLateRecordsOfKafkaArriveOnce(t *testing.T) {
 	}
 	d.runs("recover", "no late records")
 	d.runs("status")
+
+	d.runs("erase --topic accounts --key anna --yes", "accounts-late")
+	eventually.True(t, "the late record is erased too", func() bool { return d.runs("consume accounts-late") == "" })
 }

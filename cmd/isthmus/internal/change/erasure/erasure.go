@@ -49,6 +49,7 @@ type Erasure struct {
 	Waiting *progress.Waiting
 
 	Topics    []string
+	Late      []string            // from LateTopics
 	Condition *searchpb.Condition // nil: Partition and Offsets name the records
 	Partition int32
 	Offsets   offsets.Set
@@ -156,7 +157,8 @@ func (e *Erasure) findDeleted(ctx context.Context) error {
 // plan fixes the ends of all topics. It leaves out the mirrors of other named topics, which a pattern often includes, because they follow anyway.
 func (e *Erasure) plan(ctx context.Context) error {
 	plans, faults, follows := map[string]*controlpb.PlanSearchResponse{}, map[string]error{}, map[string]bool{}
-	err := inParallel(ctx, e.Topics, func(ctx context.Context, name string) error {
+	names := slices.Concat(e.Topics, e.Late)
+	err := inParallel(ctx, names, func(ctx context.Context, name string) error {
 		plan, err := e.planTopic(ctx, name)
 		e.mu.Lock()
 		defer e.mu.Unlock()
@@ -166,7 +168,7 @@ func (e *Erasure) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range e.Topics {
+	for _, name := range names {
 		if follows[name] || faults[name] != nil {
 			continue
 		}
@@ -175,7 +177,7 @@ func (e *Erasure) plan(ctx context.Context) error {
 		}
 		e.searches = append(e.searches, newTopicSearch(name, plans[name]))
 	}
-	for _, name := range e.Topics {
+	for _, name := range names {
 		if !follows[name] && faults[name] != nil {
 			return faults[name]
 		}

@@ -215,6 +215,7 @@ func (e *Erasure) checkFields() error {
 		case slices.Max(t.withField) > 0:
 			having = append(having, t.name)
 			unused = slices.DeleteFunc(unused, func(name string) bool { return t.withField[slices.Index(fields, name)] > 0 })
+		case slices.Contains(e.Late, t.name): // it has few records, and nobody can leave it out
 		default:
 			lacking, advice = append(lacking, t.name), t.advice()
 		}

@@ -100,7 +100,8 @@ type oldTopic struct {
 	store objstore.Store
 }
 
-// Bounds includes what follows an open transaction, because that can never commit.
+// Bounds includes what follows an open transaction, because that can never commit. The partition exists: this state has named it as
+// late, and its journal is closed.
 func (t *oldTopic) Bounds(index int32) (start, end int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

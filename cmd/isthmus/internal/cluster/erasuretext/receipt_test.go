@@ -90,3 +90,12 @@ func TestReceipt(t *testing.T) {
 		t.Errorf("a new state counts as %s", state)
 	}
 }
+
+func TestAReceiptThatWaitsForLateRecordsSaysSo(t *testing.T) {
+	for ended, want := range []bool{true, false} {
+		r := Of(&controlpb.Receipt{State: controlpb.ErasureState_ERASURE_STATE_INCOMPLETE, Erasure: &controlpb.Erasure{Ended: int64(ended)}})
+		if strings.Contains(r.Meaning(), "isthmus recover") != want {
+			t.Errorf("ended at %d: %s", ended, r.Meaning())
+		}
+	}
+}

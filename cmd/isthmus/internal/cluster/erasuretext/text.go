@@ -40,6 +40,8 @@ func (r Receipt) Meaning() string {
 		return "the bytes of the records are deleted from the bucket"
 	case r.State == Incomplete && r.Unjudged > 0:
 		return words.CountOf(r.Unjudged, "offset") + " could not be judged, and may hold such records"
+	case r.State == Incomplete && r.Ended.IsZero():
+		return "the bucket that a failover has left may have such records, until isthmus recover has appended or discarded its late records"
 	case r.State == Incomplete:
 		return "some records could not be judged or removed"
 	case r.State == Running && r.Unjudged > 0:

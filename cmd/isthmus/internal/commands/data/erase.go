@@ -14,6 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/progress"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 func newErase() *cobra.Command {
@@ -21,7 +23,7 @@ func newErase() *cobra.Command {
 		Use: "erase", Short: "Erase a person's records from topics, their mirrors and their tables",
 		Long: `erase searches topics for records, shows how many it has found, and asks. Workers then erase them for good: from the topics, their mirrors and their tables, and from the bucket. All other records keep their offsets. isthmus erase describe is the receipt.
 
-In a compacted topic, a key whose newest value matches goes with its whole history. It also gets a tombstone, which one of --brokers must write.
+In a compacted topic, a key whose newest value matches goes with its whole history. It also gets a tombstone, which one of --brokers must write. If isthmus recover has put its late records into TOPIC-late, they are searched too.
 
 It needs the right admin, or own for the share of each topic. The cluster stores no value that you search for. See docs/use/erase.md.`,
 		Example: `  isthmus erase --topic orders --where customer.id=7
@@ -42,10 +44,14 @@ It needs the right admin, or own for the share of each topic. The cluster stores
 			return cli.UsageError(fmt.Errorf("%w (try: isthmus erase --help)", err))
 		}
 		topics, err := matchTopics(ctx, o, f.topics)
+		var late []string
+		if err == nil && len(f.offsets) == 0 { // other topics have other offsets
+			late, err = lateTopics(ctx, o, topics)
+		}
 		if err != nil {
 			return notErased(o, err)
 		}
-		e := &erasure.Erasure{Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Waiting: &progress.Waiting{To: o.Err}, Topics: topics, Now: f.now}
+		e := &erasure.Erasure{Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Waiting: &progress.Waiting{To: o.Err}, Topics: topics, Late: late, Now: f.now}
 		if err := f.choose(cmd, e); err != nil {
 			return cli.UsageError(err)
 		}
@@ -85,11 +91,29 @@ func refuseDeleted(ctx context.Context, o *cli.Operator, given []string) error {
 	for _, d := range deleted {
 		follows := d.Mirror != nil && d.Mirror.GetSource().GetKafka() == ""
 		if !follows && slices.ContainsFunc(given, func(pattern string) bool { return mirrors.Matches(pattern, d.Name) }) {
-			return fmt.Errorf("a deleted topic %s can still be restored, and may have such records. Restore it with isthmus topic undelete, "+
-				"or erase all of it: isthmus topic delete %[1]s --now --id %s%s", d.Name, d.ID, sameCluster(o))
+			return errRestorable(o, d)
 		}
 	}
 	return err
+}
+
+func errRestorable(o *cli.Operator, d client.DeletedTopic) error {
+	return fmt.Errorf("a deleted topic %s can still be restored, and may have such records. Restore it with isthmus topic undelete, "+
+		"or erase all of it: isthmus topic delete %[1]s --now --id %s%s", d.Name, d.ID, sameCluster(o))
+}
+
+// lateTopics returns the further topics that have late records of the named ones. It refuses if one of them is deleted.
+func lateTopics(ctx context.Context, o *cli.Operator, named []string) ([]string, error) {
+	found, err := o.Client.Topics(ctx, topic.Query{All: true})
+	if err != nil {
+		return nil, err
+	}
+	deleted, err := o.Client.DeletedTopics(ctx)
+	late, restorable := erasure.LateTopics(named, found, deleted)
+	if len(restorable) > 0 {
+		return nil, errRestorable(o, restorable[0])
+	}
+	return late, err
 }
 
 // notErased explains an end before any change.
