@@ -32,6 +32,9 @@ func (s *State) TablesWithFiles() (all []*controlpb.Table) {
 	return all
 }
 
+// AllTables also returns those that are dropped, or have no pointer yet. Workers store files for no others. Callers must not change them.
+func (s *State) AllTables() []*controlpb.Table { return s.tables.byNumber.Values() }
+
 // PlaceOf returns the active bucket of a share that exists.
 func (s *State) PlaceOf(share string) *controlpb.BucketPlace {
 	sh, _ := s.access.Share(share)

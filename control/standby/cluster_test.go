@@ -138,7 +138,14 @@ type cluster struct {
 	state   *control.State
 	journal journal.Copy
 	index   uint64
-	id      segment.ID // of the last segment
+	own     writer
+}
+
+// writer is an agent that produces to one partition.
+type writer struct {
+	share, group string
+	partition    topic.Partition
+	id           segment.ID // of the last segment
 }
 
 func newCluster(t testing.TB) *cluster {
@@ -160,14 +167,7 @@ func newCluster(t testing.TB) *cluster {
 	c.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
 		Name: "orders", Id: orders.Topic[:], Partitions: 1, Share: topic.DefaultShare,
 	}}})
-	c.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{GossipKey: make([]byte, 32), Change: &controlpb.WallChange{
-		Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: "prod", Group: "prod", Share: topic.DefaultShare, Access: controlpb.RoleProduce}},
-	}}}})
-	login := c.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		Request:   &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{controlpb.RoleProduce}, FeatureLevel: control.FeatureLevel},
-		GossipKey: make([]byte, 32),
-	}}}).Login
-	c.id = segment.ID{Incarnation: 1, Session: login.GetSession()}
+	c.own = writer{topic.DefaultShare, "prod", orders, segment.ID{Incarnation: 1, Session: c.logIn("prod", topic.DefaultShare, controlpb.RoleProduce)}}
 	return c
 }
 
@@ -195,6 +195,15 @@ func (c *cluster) apply(command *controlpb.Command) control.Result {
 	return r
 }
 
+func (c *cluster) logIn(group, share, role string) (session uint64) {
+	c.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{GossipKey: make([]byte, 32), Change: &controlpb.WallChange{
+		Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: group, Group: group, Share: share, Access: role}},
+	}}}})
+	return c.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
+		Request: &controlpb.LoginRequest{Agent: group, Group: group, Roles: []string{role}, FeatureLevel: control.FeatureLevel}, GossipKey: make([]byte, 32),
+	}}}).Login.GetSession()
+}
+
 func (c *cluster) createShare(name, url string) {
 	c.apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{
 		Share: &controlpb.Share{Name: name, Bucket: url},
@@ -207,25 +216,29 @@ func (c *cluster) pair(p *controlpb.Pair) {
 
 // commit commits a segment with about so many bytes, and returns it without storing it.
 func (c *cluster) commit(size int, encrypted bool) (key string, body []byte) {
+	return c.commitAs(&c.own, size, encrypted)
+}
+
+func (c *cluster) commitAs(w *writer, size int, encrypted bool) (key string, body []byte) {
 	c.t.Helper()
 	const most = 512 << 10
-	b := segment.NewBuilder("c", topic.DefaultShare)
+	b := segment.NewBuilder("c", w.share)
 	if full := recordtest.Batch(recordtest.Options{Size: min(size, most)}); size > 0 {
 		for range max(size/most, 1) {
-			b.Add(orders, full)
+			b.Add(w.partition, full)
 		}
 	}
-	c.id.Sequence++
-	sealed, err := b.Finish(c.id)
+	w.id.Sequence++
+	sealed, err := b.Finish(w.id)
 	must(c.t, err)
 	var secret segment.Secret
 	if encrypted {
-		secret = segmenttest.Secret(c.id)
+		secret = segmenttest.Secret(w.id)
 	}
-	o := segment.Object{Share: topic.DefaultShare, Group: "prod", ID: c.id, Nonce: segment.Nonce{1}}
+	o := segment.Object{Share: w.share, Group: w.group, ID: w.id, Nonce: segment.Nonce{1}}
 	reply := c.apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
-		Session: c.id.Session, Share: o.Share, Sequence: c.id.Sequence, After: c.id.Sequence - 1, Acked: c.id.Sequence - 1, Nonce: o.Nonce[:],
-		Manifest: segment.AppendManifest(nil, &sealed.Manifest), Secret: segmenttest.Secret(c.id).Bytes(),
+		Session: w.id.Session, Share: o.Share, Sequence: w.id.Sequence, After: w.id.Sequence - 1, Acked: w.id.Sequence - 1, Nonce: o.Nonce[:],
+		Manifest: segment.AppendManifest(nil, &sealed.Manifest), Secret: segmenttest.Secret(w.id).Bytes(),
 	}}}).Reply
 	if reply.Outcome != segment.Answered || reply.Answers[0].Verdict != segment.Placed {
 		c.t.Fatalf("the commit gets %+v", reply)
@@ -240,9 +253,11 @@ func (c *cluster) produce() (key string) {
 	return key
 }
 
-func (c *cluster) trim(offset int64) {
+func (c *cluster) trim(offset int64) { c.trimOf(orders, offset) }
+
+func (c *cluster) trimOf(p topic.Partition, offset int64) {
 	c.apply(&controlpb.Command{Op: &controlpb.Command_DeleteRecords{DeleteRecords: &controlpb.DeleteRecordsCommand{
-		Partition: &controlpb.Partition{TopicId: orders.Topic[:]}, Offset: offset,
+		Partition: &controlpb.Partition{TopicId: p.Topic[:]}, Offset: offset,
 	}}})
 	time.Sleep(time.Second)
 	c.apply(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
@@ -258,14 +273,23 @@ func (c *cluster) writeSnapshot(secrets string) {
 }
 
 // failOver continues at the second bucket, from the state of its copy.
-func (c *cluster) failOver() {
-	f := c.restore(c.us)
-	c.us.set(c.t, "c/meta/2/cluster", `{"cluster_id":"id","cluster":"c","incarnation":2,"from":1}`)
-	_, err := f.Bucket.Journal(1).Close(c.t.Context(), f.Index()+1, "a failover")
+func (c *cluster) failOver() { c.failOverTo(c.us) }
+
+func (c *cluster) failOverTo(b *bucket) {
+	f := c.restore(b)
+	c.index = f.Index()
+	f.State().SwapBuckets(&controlpb.Failover{Incarnation: f.Incarnation, Index: c.index, Time: f.State().Time()})
+	c.continueAt(b, f.State())
+}
+
+// continueAt begins the next incarnation.
+func (c *cluster) continueAt(b *bucket, st *control.State) {
+	from := st.Meta().Incarnation
+	b.set(c.t, fmt.Sprintf("c/meta/%d/cluster", from+1), fmt.Sprintf(`{"cluster_id":"id","cluster":"c","incarnation":%d,"from":%d}`, from+1, from))
+	_, err := c.direct(b).Journal(from).Close(c.t.Context(), c.index+1, "a restore")
 	must(c.t, err)
-	c.state, c.index, c.active, c.journal = f.State(), f.Index(), c.us, journal.Copy{Place: f.Bucket.Journal(2)}
-	c.state.SwapBuckets(&controlpb.Failover{Incarnation: 1, Index: c.index, Time: c.state.Time()})
-	c.state.BeginIncarnation(2, control.Origin{Copied: true}, func() []byte { return make([]byte, 32) })
+	c.state, c.active, c.journal = st, b, journal.Copy{Place: c.direct(b).Journal(from + 1)}
+	c.state.BeginIncarnation(from+1, control.Origin{Copied: true}, func() []byte { return make([]byte, 32) })
 	c.writeSnapshot("")
 }
 

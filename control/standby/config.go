@@ -32,6 +32,8 @@ type Limits struct {
 	Entries int
 	// Deletions is how many may wait. Beyond that, a sweep finds them again.
 	Deletions int
+	// Objects is how many bytes of objects may be on their way, beside small ones.
+	Objects int64
 	// Parts is how many parts follow a snapshot of the copy, unless the state is large.
 	Parts int
 	// Sweep is the time between two sweeps, and Check between two checks of the copy's journal.
@@ -40,7 +42,7 @@ type Limits struct {
 
 // DefaultLimits returns the limits of isthmus standby run.
 func DefaultLimits() Limits {
-	return Limits{Entries: 64 << 20, Deletions: 250_000, Parts: 2048, Sweep: 24 * time.Hour, Check: 10 * time.Minute}
+	return Limits{Entries: 64 << 20, Deletions: 250_000, Objects: 24 * chunkSize, Parts: 2048, Sweep: 24 * time.Hour, Check: 10 * time.Minute}
 }
 
 // Bucket is one of the cluster's two buckets.

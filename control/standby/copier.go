@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,7 @@ type copier struct {
 	from, to side
 	m        *metrics
 
-	chunks    chan struct{} // a token for each chunk that may be in memory
+	memory    *memory
 	readAhead *iceberg.Transfers
 	opening   chan struct{} // holds a token unless somebody uses stores
 	stores    map[[4]string]objstore.Store
@@ -47,8 +48,8 @@ type copier struct {
 
 func newCopier(config *Config, meta base.Meta, from, to side, m *metrics) *copier {
 	return &copier{
-		Config: config, meta: meta, from: from, to: to, m: m, chunks: sched.Tokens(maxChunks), readAhead: iceberg.NewTransfers(config.Sched, 0, metadataAhead),
-		opening: sched.Tokens(1), stores: map[[4]string]objstore.Store{}, routes: map[string]*route{},
+		Config: config, meta: meta, from: from, to: to, m: m, memory: newMemory(config.Sched, cmp.Or(config.Limits.Objects, DefaultLimits().Objects)),
+		readAhead: iceberg.NewTransfers(config.Sched, 0, metadataAhead), opening: sched.Tokens(1), stores: map[[4]string]objstore.Store{}, routes: map[string]*route{},
 	}
 }
 
@@ -103,6 +104,23 @@ type job struct {
 	failing time.Duration // since when attempts fail
 }
 
+// ShareError says that something of one share can't be copied.
+type ShareError struct {
+	Share string
+	Err   error
+}
+
+func (e *ShareError) Error() string { return fmt.Sprintf("copy share %s: %v", e.Share, e.Err) }
+
+func (e *ShareError) Unwrap() error { return e.Err }
+
+func ofShare(r *route, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &ShareError{r.share, err}
+}
+
 // run repeats a job until it succeeds, the active bucket lacks something of it, or again returns false.
 func (c *copier) run(ctx context.Context, j *job, again func(error) bool) error {
 	o := &object{key: segment.Key(c.Cluster, j.segment), size: int64(j.size), segment: true, mayExist: j.mayExist}
@@ -116,7 +134,7 @@ func (c *copier) run(ctx context.Context, j *job, again func(error) bool) error 
 		if err == nil {
 			return nil
 		}
-		if err = fmt.Errorf("copy share %s: %w", j.route.share, err); isGone(err) || !again(err) || !sched.Sleep(ctx, c.Sched, sched.Jitter(c.Sched, pause)) {
+		if err = ofShare(j.route, err); isGone(err) || !again(err) || !sched.Sleep(ctx, c.Sched, sched.Jitter(c.Sched, pause)) {
 			return err
 		}
 	}
@@ -181,18 +199,24 @@ func (c *copier) lacking(st *control.State, have *inventory, in func(share strin
 	return jobs
 }
 
-// copyMarkers prepares all routes, also those of empty shares, and copies the owner markers that workers have stored since.
-func (c *copier) copyMarkers(ctx context.Context) error {
-	return each(c.Sched, c.allRoutes(), filesAtOnce, func(r *route) error {
-		err := c.prepare(ctx, r)
-		if err == nil {
-			err = c.copyMarker(ctx, r)
+// copyMarkers prepares all routes, also those of empty shares. One that fails keeps no other from its turn.
+func (c *copier) copyMarkers(ctx context.Context) (failed error) {
+	for _, r := range c.allRoutes() {
+		failed = cmp.Or(failed, ofShare(r, c.prepareAndMark(ctx, r)))
+	}
+	return failed
+}
+
+// listSegments returns a share's segments in one of its buckets, up to an incarnation.
+func (c *copier) listSegments(ctx context.Context, store objstore.Store, share string, incarnation uint32) (map[segment.Object]bool, error) {
+	keys, err := listKeys(ctx, store, segment.SharePrefix(c.Cluster, share), "")
+	listed := make(map[segment.Object]bool, len(keys))
+	for _, key := range keys {
+		if o, err := segment.ParseKey(c.Cluster, key); err == nil && o.ID.Incarnation <= incarnation {
+			listed[o] = true
 		}
-		if err != nil {
-			return fmt.Errorf("copy share %s: %w", r.share, err)
-		}
-		return nil
-	})
+	}
+	return listed, err
 }
 
 // copyArchive copies the new objects of the audit's archive. Their keys ascend within an incarnation.

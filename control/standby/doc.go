@@ -4,9 +4,10 @@
 // It promises:
 //
 //   - The copy's journal ends only at entries after which all objects of the state are in the second bucket (I23). The exceptions are
-//     objects that the active bucket lacks too, and reports name them.
+//     objects that the active bucket lacks too, or that a bucket keeps refusing, and reports name them.
 //   - It deletes only what no later state of the incarnation can name, and only after the copy's journal says so. Before each round of
 //     deletions it checks that the bucket is still claimed as that incarnation's copy.
+//   - In the active bucket it deletes only its reports, and what is left from that bucket's time as a copy.
 //   - What a failover has left behind stays until its late records are settled, and the copy knows that.
 //   - It stores nothing locally. Any number of processes may run, be frozen or be killed.
 //

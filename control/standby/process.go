@@ -68,6 +68,7 @@ func (p *Process) copyOnce(ctx context.Context) error {
 		meta := base.Meta{Cluster: p.config.Cluster, ClusterID: claims[active].ClusterID, Incarnation: claims[active].Begun}
 		s := newSession(newCopier(&p.config, meta, p.sides[active], p.sides[1-active], p.m), claims[1-active])
 		if err = s.begin(ctx); err == nil {
+			s.leftovers = leftoversIn(s.from, claims[active], s.state)
 			p.set(s, nil)
 			err = s.run(ctx)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/hidden"
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
@@ -32,16 +33,7 @@ func (t timed) within(ctx context.Context, request func(context.Context) error) 
 
 // read runs a request for an object. S3 denies that for a missing one, because the process's role may list only the cluster's prefix.
 func (t timed) read(ctx context.Context, key string, request func(context.Context) error) error {
-	if err := t.within(ctx, request); !errors.Is(err, objstore.ErrDenied) {
-		return err
-	}
-	switch page, _, err := t.List(ctx, key, "", 1); { // a key sorts before longer keys that begin with it
-	case err != nil:
-		return fmt.Errorf("the bucket denies access to %s, or lacks it: %w", key, err)
-	case len(page) == 0 || page[0].Key != key:
-		return fmt.Errorf("read %s: %w", key, objstore.ErrNotFound)
-	}
-	return t.within(ctx, request) // it may have been stored in between
+	return hidden.Read(ctx, t, key, func() error { return t.within(ctx, request) })
 }
 
 func (t timed) PutNew(ctx context.Context, key string, body [][]byte, crc uint32) error {
@@ -65,6 +57,30 @@ func (t timed) Delete(ctx context.Context, key string) error {
 func (t timed) List(ctx context.Context, prefix, after string, limit int) (page []objstore.Info, more bool, err error) {
 	err = t.within(ctx, func(ctx context.Context) error { page, more, err = t.Store.List(ctx, prefix, after, limit); return err })
 	return page, more, err
+}
+
+// source is the active bucket of a share. It tells the objects that it denies from those that the second bucket does.
+type source struct{ objstore.Store }
+
+type deniedRead struct{ error }
+
+func (e deniedRead) Unwrap() error { return e.error }
+
+func markDenied(err error) error {
+	if errors.Is(err, objstore.ErrDenied) {
+		return deniedRead{err}
+	}
+	return err
+}
+
+func (s source) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+	body, err := s.Store.GetRange(ctx, key, position, length)
+	return body, markDenied(err)
+}
+
+func (s source) Head(ctx context.Context, key string) (objstore.Info, error) {
+	info, err := s.Store.Head(ctx, key)
+	return info, markDenied(err)
 }
 
 // listKeys returns the keys with a prefix that follow a key, sorted.

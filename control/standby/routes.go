@@ -32,6 +32,10 @@ type route struct {
 	turn     chan struct{} // holds a token unless somebody prepares the route
 	from, to objstore.Store
 	prepared atomic.Bool
+
+	// What a session has last given up because a bucket refuses it, under the session's lock.
+	uncopied  *job
+	undeleted *deletion
 }
 
 // updateRoutes gives each share of a state a route, and returns the shares that had none.
@@ -70,9 +74,11 @@ func (c *copier) prepare(ctx context.Context, r *route) (err error) {
 	if r.prepared.Load() {
 		return nil
 	}
-	if r.from, err = c.open(ctx, r.active); err != nil {
+	from, err := c.open(ctx, r.active)
+	if err != nil {
 		return err
 	}
+	r.from = source{from}
 	if r.to, err = c.open(ctx, r.standby); err != nil {
 		return err
 	}
@@ -87,6 +93,14 @@ func (c *copier) prepare(ctx context.Context, r *route) (err error) {
 	}
 	r.prepared.Store(true)
 	return nil
+}
+
+// prepareAndMark also copies the owner marker that a worker may have stored since the route was prepared.
+func (c *copier) prepareAndMark(ctx context.Context, r *route) error {
+	if !r.prepared.Load() {
+		return c.prepare(ctx, r)
+	}
+	return c.copyMarker(ctx, r)
 }
 
 // open returns the store of a bucket. Shares with the same settings have the same one.

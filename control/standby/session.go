@@ -49,6 +49,8 @@ type session struct {
 	end     context.CancelCauseFunc
 	wake    chan struct{} // makes the follower read at once
 
+	leftovers leftovers
+
 	// Only the loop that follows the journal uses these.
 	follower *raft.Follower
 	state    *control.State
@@ -141,6 +143,7 @@ func (s *session) run(ctx context.Context) error {
 	s.loop(ctx, "snapshots", step, nil, s.snapshots())
 	s.loop(ctx, "deletions", step, nil, s.deleteDue)
 	s.loop(ctx, "sweeps", step, nil, s.sweeper())
+	s.loop(ctx, "refusals", refusalPause, nil, s.retryRefused)
 	s.loop(ctx, "markers", report.Interval, nil, s.every(time.Minute, s.copyMarkers))
 	s.loop(ctx, "secrets", report.Interval, nil, s.every(time.Minute, s.compareSecrets))
 	s.loop(ctx, "archive", report.Interval, nil, s.copyArchive)

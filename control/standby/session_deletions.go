@@ -16,6 +16,7 @@ type deletion struct {
 	index  uint64
 	key    string
 	folder bool
+	active bool // it is a leftover in the active bucket
 }
 
 // queue adds a deletion that an entry has caused. The caller holds mu.
@@ -38,7 +39,7 @@ func (s *session) deleteDue(ctx context.Context) error {
 	for {
 		due, taken, at := s.dueDeletions()
 		if len(due) > 0 {
-			if err := s.delete(ctx, due); err != nil {
+			if err := s.delete(ctx, due, s.spareRefused); err != nil {
 				return err
 			}
 		}
@@ -63,13 +64,18 @@ func (s *session) dueDeletions() (due []deletion, taken int, at position) {
 		return nil, 0, at
 	}
 	holding := s.holding()
+	for share, r := range s.routes {
+		if r.undeleted != nil {
+			holding[share] = true
+		}
+	}
 	for _, d := range s.deletions[:min(len(s.deletions), deletionsOfRound)] {
 		if d.index > s.copied.index {
 			break
 		}
 		if taken++; holding[d.route.share] {
 			s.spared = true
-		} else if !s.late.kept[d.key] {
+		} else if d.active || !s.late.kept[d.key] {
 			due = append(due, d)
 		}
 	}
@@ -79,36 +85,49 @@ func (s *session) dueDeletions() (due []deletion, taken int, at position) {
 	return due, taken, s.copied
 }
 
-func (s *session) delete(ctx context.Context, due []deletion) error {
+// delete passes the result of each deletion to judge, and ends if that returns an error.
+func (s *session) delete(ctx context.Context, due []deletion, judge func(deletion, error) error) error {
 	var objects []deletion
+	failed := map[*route]bool{}
 	for _, d := range due {
+		if failed[d.route] {
+			continue
+		}
 		keys, err := []string{d.key}, s.prepare(ctx, d.route)
 		if err == nil && d.folder {
 			keys, err = listKeys(ctx, d.route.to, d.key, "")
 		}
-		if err := d.failed(err); err != nil {
+		if err := judge(d, err); err != nil {
 			return err
 		}
+		failed[d.route] = err != nil
 		for i := 0; err == nil && i < len(keys); i++ {
-			objects = append(objects, deletion{route: d.route, key: keys[i]})
+			objects = append(objects, deletion{route: d.route, key: keys[i], active: d.active})
 		}
 	}
 	if err := s.stillCopy(ctx); err != nil {
 		return err
 	}
 	return each(s.Sched, objects, deletesAtOnce, func(d deletion) error {
-		err := d.route.to.Delete(ctx, d.key)
+		store := d.route.to
+		if d.active {
+			store = d.route.from
+		}
+		err := store.Delete(ctx, d.key)
 		if err == nil {
 			s.m.objects.WithLabelValues("deleted").Inc()
 		}
-		return d.failed(err)
+		return judge(d, err)
 	})
 }
 
 // failed explains an error. There is none for a removed share, which leaves its objects in the active bucket too.
-func (d *deletion) failed(err error) error {
-	if err == nil || d.route.removed.Load() {
+func (d deletion) failed(err error) error {
+	switch {
+	case err == nil || d.route.removed.Load():
 		return nil
+	case d.active:
+		return fmt.Errorf("delete from the active bucket of share %s: %w", d.route.share, err)
 	}
 	return fmt.Errorf("delete from the copy of share %s: %w", d.route.share, err)
 }

@@ -2,12 +2,8 @@ package standby
 
 import (
 	"context"
-	"errors"
-	"time"
 
-	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 // add adds a job that the states from an index on need, unless its segment has one. The caller holds mu.
@@ -67,16 +63,10 @@ func (s *session) nextJob(ctx context.Context) *job {
 }
 
 func (s *session) work(ctx context.Context, j *job) {
-	err := s.copier.run(ctx, j, func(err error) (again bool) {
-		var failing time.Duration
-		s.locked(func() {
-			if j.err == nil {
-				j.failing = s.Sched.Now()
-			}
-			j.err, failing, again = err, s.Sched.Now()-j.failing, !j.dropped && !j.route.removed.Load()
-		})
-		return again && (failing < lasting || !s.unreadable(ctx, j, err))
-	})
+	err := s.knownRefusal(j)
+	if err == nil {
+		err = s.copier.run(ctx, j, s.persistence(ctx, j))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch j.err = err; {
@@ -91,24 +81,6 @@ func (s *session) work(ctx context.Context, j *job) {
 	}
 }
 
-// unreadable reports whether the active bucket denies a segment although it lets the process read the share. Its writer may have chosen
-// a KMS key or a storage class that nobody can read.
-func (s *session) unreadable(ctx context.Context, j *job, failed error) bool {
-	r := j.route
-	if j.table != nil || !errors.Is(failed, objstore.ErrDenied) || !r.prepared.Load() {
-		return false
-	}
-	known := segment.MarkerKey(s.Cluster, r.share)
-	if key := r.active.GetKmsKey(); key != "" {
-		known = canary.WorkerKey(s.Cluster, r.share, key)
-	}
-	if _, err := r.from.GetRange(ctx, s.keyOf(j), 0, 1); !errors.Is(err, objstore.ErrDenied) {
-		return false
-	}
-	_, err := r.from.GetRange(ctx, known, 0, 1)
-	return err == nil
-}
-
 func (s *session) keyOf(j *job) string {
 	if j.table != nil {
 		return s.prefixOf(j.table)
@@ -116,7 +88,7 @@ func (s *session) keyOf(j *job) string {
 	return segment.Key(s.Cluster, j.segment)
 }
 
-// loss is a segment or a table that the copy lacks something of, because the active bucket does.
+// loss is a segment or a table that the copy lacks something of, because the active bucket does, or a bucket refuses it.
 type loss struct {
 	share string
 	// replaces says that a worker has written it in place of other objects. The copy may have the only records then, so it keeps them.
@@ -125,8 +97,10 @@ type loss struct {
 
 // lose notes that the copy does without a job. The caller holds mu.
 func (s *session) lose(j *job) {
-	if _, known := s.lost[s.keyOf(j)]; !known {
-		s.Logger.Warn("the active bucket lacks something that the cluster needs, so the standby does too", "error", j.err)
+	if _, known := s.lost[s.keyOf(j)]; !isGone(j.err) {
+		j.route.uncopied = j
+	} else if !known {
+		s.Logger.Warn(lacksToo, "error", j.err)
 	}
 	s.lost[s.keyOf(j)] = loss{share: j.route.share, replaces: j.table != nil || j.segment.ID.Sequence > segment.FirstTask}
 }

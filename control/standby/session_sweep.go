@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -38,6 +37,9 @@ func (s *session) sweeper() func(context.Context) error {
 			if err := s.sweep(ctx, r); err != nil && !r.removed.Load() {
 				failed = fmt.Errorf("sweep the copy of share %s: %w", r.share, err)
 			}
+			if err := s.sweepLeftovers(ctx, r); err != nil && !r.removed.Load() {
+				failed = fmt.Errorf("sweep the active bucket of share %s: %w", r.share, err)
+			}
 		}
 		s.locked(func() { s.searched = cmp.Or(s.searched, s.read.index) })
 		if failed != nil {
@@ -61,26 +63,16 @@ func (s *session) sweeper() func(context.Context) error {
 
 // sweep queues the deletion of a share's unknown objects in the second bucket, and copies those that it lacks.
 func (s *session) sweep(ctx context.Context, r *route) error {
-	err := s.prepare(ctx, r)
-	if err == nil {
-		err = s.copyMarker(ctx, r)
-	}
-	if err != nil {
+	if err := s.prepareAndMark(ctx, r); err != nil {
 		return err
 	}
-	keys, err := listKeys(ctx, r.to, segment.SharePrefix(s.Cluster, r.share), "")
+	listed, err := s.listSegments(ctx, r.to, r.share, s.meta.Incarnation)
 	if err != nil {
 		return err
 	}
 	files, err := listKeys(ctx, r.to, table.SharePrefix(s.Cluster, r.share), "")
 	if err != nil {
 		return err
-	}
-	listed := make(map[segment.Object]bool, len(keys))
-	for _, key := range keys {
-		if o, err := segment.ParseKey(s.Cluster, key); err == nil && o.ID.Incarnation <= s.meta.Incarnation {
-			listed[o] = true
-		}
 	}
 	var tables []*controlpb.Table
 	err = s.ask(ctx, func(st *control.State) {
@@ -94,10 +86,15 @@ func (s *session) sweep(ctx context.Context, r *route) error {
 	if err != nil {
 		return err
 	}
+	return s.queueUnknown(deletion{route: r}, listed, unknown)
+}
+
+// queueUnknown queues a deletion like d for each segment and each further key.
+func (s *session) queueUnknown(d deletion, listed map[segment.Object]bool, unknown []string) error {
 	for o := range listed {
 		unknown = append(unknown, segment.Key(s.Cluster, o))
 	}
-	if slices.Sort(unknown); len(unknown) > 0 && !r.marked.Load() {
+	if slices.Sort(unknown); len(unknown) > 0 && !d.route.marked.Load() {
 		return fmt.Errorf("it has %d unknown objects, and no owner marker yet: start an agent with the role jobs", len(unknown))
 	}
 	s.locked(func() {
@@ -106,7 +103,7 @@ func (s *session) sweep(ctx context.Context, r *route) error {
 			index = max(index, s.deletions[n-1].index)
 		}
 		for _, key := range unknown {
-			s.deletions = append(s.deletions, deletion{route: r, index: index, key: key})
+			s.deletions = append(s.deletions, deletion{route: d.route, index: index, key: key, active: d.active})
 		}
 	})
 	return nil
@@ -163,7 +160,7 @@ func (s *session) sweepTables(ctx context.Context, r *route, tables []*controlpb
 		needed[prefix] = unread != nil // the copy may have the only sound files
 	}
 	return slices.DeleteFunc(slices.Clone(files), func(key string) bool {
-		parts := strings.SplitAfterN(strings.TrimPrefix(key, table.SharePrefix(s.Cluster, r.share)), "/", 3) // the topic, the table's id, the name
-		return len(parts) < 3 || !table.IsFile(parts[2]) || needed[key] || needed[strings.TrimSuffix(key, parts[2])]
+		folder, isFile := s.folderOf(r, key)
+		return !isFile || needed[key] || needed[folder]
 	}), nil
 }

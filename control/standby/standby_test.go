@@ -242,7 +242,7 @@ func TestALostMergeKeepsWhatItHasReplaced(t *testing.T) {
 		c.wantWhole(c.us)
 		snapshot := c.us.keys("c/meta/1/journal/state/")[0]
 		s, merged := p.session, segment.Object{Share: topic.DefaultShare, Group: "jobs", ID: segment.ID{Sequence: segment.FirstTask + 1}}
-		s.locked(func() { s.lose(&job{route: s.routes[topic.DefaultShare], segment: merged}) })
+		s.locked(func() { s.lose(&job{route: s.routes[topic.DefaultShare], segment: merged, err: objstore.ErrNotFound}) })
 		c.trim(1)
 		for range 6 {
 			time.Sleep(2*step + time.Millisecond)
@@ -312,9 +312,12 @@ func TestTheLastChunkHasTheWholeChecksum(t *testing.T) {
 func TestLargeObjectsWaitForMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newPair(t)
-		for range 2 * maxChunks {
+		const fit = 40
+		c.config.Limits = DefaultLimits()
+		for range 2 * fit {
 			key, body := c.commit(2*smallObject, true)
 			c.eu.set(t, key, string(body))
+			c.config.Limits.Objects = int64(len(body))*fit + smallObject
 		}
 		var reads atomic.Int32
 		c.eu.read = func(key string, _ []byte) {
@@ -330,7 +333,7 @@ func TestLargeObjectsWaitForMemory(t *testing.T) {
 			return nil
 		})
 		c.start()
-		if c.report(); reads.Load() != maxChunks {
+		if c.report(); reads.Load() != fit {
 			t.Errorf("%d objects are in memory", reads.Load())
 		}
 		close(stuck)
@@ -491,8 +494,10 @@ func TestAnOldBucketThatIsAwayIsNotSettled(t *testing.T) {
 	})
 }
 
-func (c *cluster) complete() error {
-	return Complete(c.t.Context(), c.config, Bucket{Store: c.eu, URL: euURL}, Bucket{Store: c.us, URL: usURL}, c.state)
+func (c *cluster) complete() error { return c.completeWith(&Completion{}) }
+
+func (c *cluster) completeWith(x *Completion) error {
+	return x.Run(c.t.Context(), c.config, Bucket{Store: c.eu, URL: euURL}, Bucket{Store: c.us, URL: usURL}, c.state)
 }
 
 func TestCompleteCopiesTheRestAndNothingElse(t *testing.T) {

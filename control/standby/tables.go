@@ -20,9 +20,12 @@ const filesAtOnce = 8
 // errUnreadable means that the active bucket has the metadata of a table, but that it is of no use. A worker can commit any file.
 var errUnreadable = errors.New("the table's metadata can't be read")
 
-// isGone reports whether an error is the active bucket's fault, so that another attempt would not help.
+// lacksToo is logged for an error for which isGone is true.
+const lacksToo = "the active bucket lacks something that the cluster needs, so the standby does too"
+
+// isGone reports whether an error is about something that nobody can use in the active bucket, so that another attempt would not help.
 func isGone(err error) bool {
-	return errors.Is(err, objstore.ErrNotFound) || errors.Is(err, errUnreadable)
+	return errors.Is(err, objstore.ErrNotFound) || errors.Is(err, objstore.ErrArchived) || errors.Is(err, errUnreadable)
 }
 
 func pointerOf(t *controlpb.Table) string { return t.GetCommit().GetPointer() }
@@ -32,7 +35,7 @@ func (c *copier) prefixOf(t *controlpb.Table) string {
 }
 
 // copyTable makes one attempt to copy the files of a table that an earlier pointer, which may be empty, doesn't need. It copies all that
-// it can before it returns an error for which isGone is true.
+// it can before it returns an error about a file that is denied, or else gone.
 func (c *copier) copyTable(ctx context.Context, r *route, t *controlpb.Table, before string) error {
 	prefix := c.prefixOf(t)
 	names, all, gone := c.filesOf(ctx, r, t, before)
@@ -56,12 +59,14 @@ func (c *copier) copyTable(ctx context.Context, r *route, t *controlpb.Table, be
 		if errors.Is(err, errChecksum) {
 			err = c.copyObject(ctx, r, o)
 		}
-		if !isGone(err) {
+		if !isGone(err) && !errors.As(err, new(deniedRead)) {
 			return err
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		gone = err
+		if gone == nil || isGone(gone) {
+			gone = err
+		}
 		return nil
 	})
 	if err != nil {

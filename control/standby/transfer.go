@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"time"
+	"sync/atomic"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// chunkSize is the most that one request moves. A process holds at most maxChunks, and one object reads at most chunksOfObject at once.
-	chunkSize, maxChunks, chunksOfObject = 8 << 20, 24, 4
-	// smallObject is the size up to which an object doesn't count as a chunk.
+	// chunkSize is the most that one request moves. One object reads at most chunksOfObject at once.
+	chunkSize, chunksOfObject = 8 << 20, 4
+	// smallObject is the size up to which an object doesn't wait for memory.
 	smallObject = 256 << 10
 	// crcSize is the length of the checksum that ends a segment.
 	crcSize = 4
@@ -55,16 +55,17 @@ func (c *copier) copyObject(ctx context.Context, r *route, o *object) error {
 			return put(ctx, r.to, o.key, nil)
 		}
 	}
-	chunks, release := c.reserve(ctx, o.size)
-	defer release()
+	if held := min(o.size, chunksOfObject*chunkSize); held > smallObject {
+		if !c.memory.take(ctx, held) {
+			return context.Canceled
+		}
+		defer c.memory.give(held)
+	}
 	var err error
-	switch {
-	case chunks == 0:
-		return context.Canceled
-	case o.size <= chunkSize:
+	if o.size <= chunkSize {
 		err = c.copyWhole(ctx, r, o)
-	default:
-		err = c.copyInChunks(ctx, r, o, chunks)
+	} else {
+		err = c.copyInChunks(ctx, r, o)
 	}
 	if err == nil {
 		c.m.objects.WithLabelValues("copied").Inc()
@@ -75,22 +76,38 @@ func (c *copier) copyObject(ctx context.Context, r *route, o *object) error {
 	return err
 }
 
-// reserve waits for the memory of one chunk, and takes more if it is free. It returns 0 if ctx ends first.
-func (c *copier) reserve(ctx context.Context, size int64) (chunks int, release func()) {
-	if size <= smallObject {
-		return 1, func() {}
+// memory counts the bytes that objects may take.
+type memory struct {
+	sched sched.Sched
+	free  atomic.Int64
+	turn  chan struct{} // holds a token unless somebody waits. So small objects can't keep a large one out
+	freed chan struct{}
+}
+
+func newMemory(s sched.Sched, size int64) *memory {
+	m := &memory{sched: s, turn: sched.Tokens(1), freed: make(chan struct{}, 1)}
+	m.free.Store(size)
+	return m
+}
+
+// take returns false if ctx ends first.
+func (m *memory) take(ctx context.Context, size int64) bool {
+	if m.sched.Wait(ctx, sched.Never, m.turn) != 0 {
+		return false
 	}
-	for until := sched.Never; chunks < chunksOfObject && int64(chunks)*chunkSize < size; until = c.Sched.Now() + time.Millisecond {
-		if c.Sched.Wait(ctx, until, c.chunks) != 0 {
-			break
+	defer sched.Signal(m.turn)
+	for m.free.Load() < size {
+		if m.sched.Wait(ctx, sched.Never, m.freed) != 0 {
+			return false
 		}
-		chunks++
 	}
-	return chunks, func() {
-		for range chunks {
-			c.chunks <- struct{}{}
-		}
-	}
+	m.free.Add(-size)
+	return true
+}
+
+func (m *memory) give(size int64) {
+	m.free.Add(size)
+	sched.Signal(m.freed)
 }
 
 func (c *copier) copyWhole(ctx context.Context, r *route, o *object) error {
@@ -124,14 +141,14 @@ func (c *copier) judge(o *object, sum uint32, intact bool) error {
 	return fmt.Errorf("read %s: %w", o.key, errChecksum)
 }
 
-func (c *copier) copyInChunks(ctx context.Context, r *route, o *object, atOnce int) (err error) {
+func (c *copier) copyInChunks(ctx context.Context, r *route, o *object) (err error) {
 	request := timed{sched: c.Sched}.within
 	var upload objstore.Multipart
 	if err := request(ctx, func(ctx context.Context) (err error) { upload, err = r.to.Multipart(ctx, o.key); return err }); err != nil {
 		return err
 	}
 	var sums checksums
-	err = c.eachChunk(ctx, r.from, o, atOnce, func(chunk []byte) error {
+	err = c.eachChunk(ctx, r.from, o, chunksOfObject, func(chunk []byte) error {
 		sums.add(chunk)
 		return unlessMissing(request(ctx, func(ctx context.Context) error { return upload.Part(ctx, [][]byte{chunk}) }))
 	})
@@ -152,10 +169,12 @@ func (c *copier) copyInChunks(ctx context.Context, r *route, o *object, atOnce i
 	return err
 }
 
-// unlessMissing keeps an upload that the second bucket has forgotten from counting as an object that the active one lacks.
+// unlessMissing keeps an error about something else, such as a forgotten upload, from counting as an object that the active bucket lacks.
 func unlessMissing(err error) error {
 	if errors.Is(err, objstore.ErrNotFound) {
 		return fmt.Errorf("%w: %s", objstore.ErrUnavailable, err.Error())
+	} else if isGone(err) {
+		return errors.New(err.Error())
 	}
 	return err
 }

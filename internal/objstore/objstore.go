@@ -23,6 +23,8 @@ var (
 	ErrPermission = errors.New("missing permission")
 	// ErrKey means that the store can't use the encryption key, for example because it is disabled. The error also wraps ErrDenied.
 	ErrKey = errors.New("the encryption key can't be used")
+	// ErrArchived means that nobody can read the object, because of its storage class. The error also wraps ErrDenied. Only S3 returns it.
+	ErrArchived = errors.New("the object is archived")
 	// ErrThrottled means that the store gets too many requests. The request was not carried out.
 	ErrThrottled = errors.New("throttled by the store")
 	// ErrUnknownOutcome means that the request may have been carried out, or may be carried out later.

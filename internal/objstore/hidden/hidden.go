@@ -17,16 +17,21 @@ type Store interface {
 }
 
 // Get reads a whole object. It returns objstore.ErrNotFound if the bucket denies that and doesn't list the key.
-func Get(ctx context.Context, s Store, key string) ([]byte, error) {
-	body, err := s.GetRange(ctx, key, 0, -1)
-	if !errors.Is(err, objstore.ErrDenied) {
-		return body, err
+func Get(ctx context.Context, s Store, key string) (body []byte, err error) {
+	err = Read(ctx, s, key, func() error { body, err = s.GetRange(ctx, key, 0, -1); return err })
+	return body, err
+}
+
+// Read is Get for any request that reads an object.
+func Read(ctx context.Context, s Store, key string, request func() error) error {
+	if err := request(); !errors.Is(err, objstore.ErrDenied) {
+		return err
 	}
 	switch page, _, err := s.List(ctx, key, "", 1); { // a key sorts before longer keys that begin with it
 	case err != nil: // not the denial: it may mean nothing, and callers try again after an error that passes
-		return nil, fmt.Errorf("the bucket denies access to %s, or lacks it: %w", key, err)
+		return fmt.Errorf("the bucket denies access to %s, or lacks it: %w", key, err)
 	case len(page) == 0 || page[0].Key != key:
-		return nil, fmt.Errorf("read %s: %w: the bucket denies access to it and does not list it", key, objstore.ErrNotFound)
+		return fmt.Errorf("read %s: %w: the bucket denies access to it and does not list it", key, objstore.ErrNotFound)
 	}
-	return s.GetRange(ctx, key, 0, -1) // it may have been stored in between
+	return request() // it may have been stored in between
 }

@@ -40,6 +40,8 @@ func (r *request) failed(ctx context.Context, err error) error {
 	switch {
 	case e.Try == tryKey:
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrKey, e.Cause)
+	case code(api) == "InvalidObjectState":
+		e.Cause, e.Try = fmt.Errorf("%w: %w", objstore.ErrArchived, e.Cause), tryArchive
 	case status(response) == http.StatusRequestedRangeNotSatisfiable:
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrShort, e.Cause)
 	case e.Try == tryDenied && api != nil && strings.Contains(api.ErrorMessage(), "perform: kms:"):
@@ -112,6 +114,7 @@ const (
 	tryDenied  = "check the bucket's policy and your identity (aws sts get-caller-identity)"
 	tryKMS     = "check that the KMS key's policy and your identity's both allow this (aws sts get-caller-identity)"
 	tryKey     = "check the state of the KMS key (aws kms describe-key), and enable it or cancel its deletion"
+	tryArchive = "restore it from its storage class (aws s3api restore-object)"
 	tryRegion  = "set the bucket's region with ?region=…"
 	tryClock   = "check the clocks of this machine and of the server"
 	tryServer  = "use a server that supports conditional writes (If-None-Match on PUT)"

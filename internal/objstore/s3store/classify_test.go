@@ -128,7 +128,7 @@ func TestAnswersAreClassified(t *testing.T) {
 			mustSay(t, err, c.read, "get k", c.code)
 			denied := errors.Is(c.read, objstore.ErrDenied)
 			if errors.Is(err, objstore.ErrShort) != (c.status == 416) || objstore.Explained(err) != (denied && c.code != "AccessDenied") ||
-				errors.Is(err, objstore.ErrKey) != (denied && strings.HasPrefix(c.code, "KMS.")) {
+				errors.Is(err, objstore.ErrKey) != (denied && strings.HasPrefix(c.code, "KMS.")) || errors.Is(err, objstore.ErrArchived) != (c.code == "InvalidObjectState") {
 				t.Errorf("got %v, explained: %t", err, objstore.Explained(err))
 			}
 		})

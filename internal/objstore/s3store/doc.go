@@ -19,7 +19,7 @@
 //	409       ErrUnavailable with ErrConflict: another write was in progress, retry
 //	404       ErrNotFound or ErrNoBucket. The response to a HEAD has no error code, so Head returns ErrNotFound for both
 //	          if it has a request id, and otherwise asks with a GET. A GET without either code is ErrUnavailable
-//	401, 403  ErrDenied
+//	401, 403  ErrDenied, with ErrArchived for InvalidObjectState
 //	429, 503  ErrThrottled
 //	501       ErrInvalid with errors.ErrUnsupported
 //	416       ErrInvalid with ErrShort

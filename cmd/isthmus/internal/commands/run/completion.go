@@ -36,6 +36,7 @@ var Completions = cli.Completions{
 		"join-token":                 cli.AnyFile,
 		"journal":                    cli.OneOf(journalAsync, journalSync),
 		"kafka-logins":               cli.Several(agent.LoginWays()...),
+		"leave-behind":               cli.Freely,
 		"listener":                   cli.Freely,
 		"notice-webhook":             cli.AnyFile,
 		"otlp":                       cli.Freely,

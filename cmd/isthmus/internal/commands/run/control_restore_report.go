@@ -155,6 +155,9 @@ func (p *restoreReport) print(o *cli.Operator, r *restoring) error {
 	}
 	if len(p.Missing) > 0 {
 		what := "consumers wait for their records; restore again with --drop-missing if they are permanently lost"
+		if p.Move != "" {
+			what = "consumers wait for their records; the old bucket may have them, so copy them here before you think of --drop-missing"
+		}
 		if p.Dropped != nil {
 			what = "their records were removed from the index"
 		}

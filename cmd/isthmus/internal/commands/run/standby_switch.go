@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
@@ -38,6 +39,7 @@ type moving struct {
 	from    string // the other one of buckets
 
 	withoutOld bool // only for a failover
+	rest       standby.Completion
 
 	log    *slog.Logger
 	notes  io.Writer
@@ -54,8 +56,8 @@ It stops the old control plane for good, waits 20 seconds so that it has noticed
 nodes that wait at the new bucket then start by themselves. Nothing is lost, and open transactions stay open. Without --data-dir, the
 new incarnation is for diskless nodes.
 
-It refuses before anything stops if the copy is more than a minute behind, or if late records of a failover are not recovered or
-discarded yet. If it fails later, run it again, to either bucket.`,
+It refuses before anything stops if the copy is more than a minute behind, if a share can't be copied, or if late records of a failover
+are not recovered or discarded yet. If it fails later, run it again, to either bucket.`,
 		Example: "  isthmus standby switch --to s3://acme-us --buckets s3://acme-eu,s3://acme-us --secrets-key ./key",
 	}, moveSwitch, func(cmd *cobra.Command, o raft.RestoreOptions, checkKey restoreCheck, _ *restoreReport) (*raft.Restored, error) {
 		restored, err := m.switchOver(cmd.Context(), o, checkKey, m.checkCopy)
@@ -74,6 +76,9 @@ func (m *moving) command(cmd *cobra.Command, move string,
 	f := cmd.Flags()
 	f.StringVar(&m.to, "to", "", "URL of the bucket that becomes the active one")
 	f.StringSliceVar(&m.buckets, "buckets", nil, "URLs of both buckets of the pair")
+	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
+		f.StringSliceVar(&m.rest.LeaveBehind, "leave-behind", nil, "go on without the objects of this `SHARE` that a bucket refuses; its consumers will wait for them")
+	})
 	m.addFlags(f)
 	f.Lookup("bucket").Usage = "URL of the new node's bucket, if a file of options has it; it must be that of --to"
 	f.Lookup("diskless").Usage = "begin the incarnation for isthmus control --diskless, even with --data-dir"
@@ -206,16 +211,14 @@ func (m *moving) copyObjects(ctx context.Context, old objstore.Store, read *raft
 			}
 		},
 	}
-	for {
-		err := standby.Complete(ctx, config, standby.Bucket{Store: old, URL: m.from}, standby.Bucket{Store: to, URL: m.BucketURL}, read.State)
-		if err == nil {
-			return nil
-		}
-		if !objstore.Transient(err) || !sched.Pause(ctx, time.Second) {
-			return fmt.Errorf("copy the rest to %s: %w", place.Name(m.BucketURL), err)
-		}
-		m.log.Warn("a bucket does not answer, trying again", "error", err)
+	err = m.rest.Run(ctx, config, standby.Bucket{Store: old, URL: m.from}, standby.Bucket{Store: to, URL: m.BucketURL}, read.State)
+	if failed, ofShare := errors.AsType[*standby.ShareError](err); ofShare && ctx.Err() == nil {
+		err = fmt.Errorf("%w; let this command read and write share %s in both of its buckets, or do without what they refuse: --leave-behind %[2]s", err, failed.Share)
 	}
+	if err != nil {
+		return fmt.Errorf("copy the rest to %s: %w", place.Name(m.BucketURL), err)
+	}
+	return nil
 }
 
 // checkCopy refuses a switch unless the copying process reports that the standby is ready. A report may be some seconds old, so it

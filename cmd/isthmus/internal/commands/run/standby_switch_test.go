@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
+	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
 // readPair returns what a switch has read of a cluster at s3://acme-eu, whose standby is s3://acme-us.
@@ -102,6 +103,24 @@ func TestOnlyAFaultOfTheOldSideLeadsToAFailover(t *testing.T) {
 	if err := watchSilence(readOnlyOutage{old}, eu, func(error) {}).PutNew(t.Context(), "key", nil, 0); !errors.Is(err, raft.ErrOldBucket) {
 		t.Errorf("a fault of the old bucket: %v", err)
 	}
+}
+
+func TestASwitchNamesTheShareThatItCannotCopy(t *testing.T) {
+	eu, us := "file://"+t.TempDir(), "file://"+t.TempDir()
+	m := &moving{from: eu, log: slog.New(slog.DiscardHandler)}
+	m.BucketURL, m.Cluster = us, "isthmus"
+	defer m.opened.close()
+	old, err := m.opened.open(t.Context(), &controlpb.BucketPlace{Bucket: eu})
+	if foreign := [][]byte{[]byte(`{"cluster_id":"other"}`)}; err == nil {
+		err = old.PutNew(t.Context(), segment.MarkerKey(m.Cluster, "default"), foreign, objstore.Sum(foreign))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := readPairAt(t, eu, us)
+	wantRefusal(t, m.copyObjects(t.Context(), old, read, func(error) {}), "--leave-behind default")
+	m.rest.LeaveBehind = []string{"default"}
+	wantRefusal(t, m.copyObjects(t.Context(), old, read, func(error) {}), "")
 }
 
 // readOnlyOutage answers only reads.
