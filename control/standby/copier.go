@@ -49,7 +49,8 @@ type copier struct {
 func newCopier(config *Config, meta base.Meta, from, to side, m *metrics) *copier {
 	return &copier{
 		Config: config, meta: meta, from: from, to: to, m: m, memory: newMemory(config.Sched, cmp.Or(config.Limits.Objects, DefaultLimits().Objects)),
-		readAhead: iceberg.NewTransfers(config.Sched, 0, metadataAhead), opening: sched.Tokens(1), stores: map[[4]string]objstore.Store{}, routes: map[string]*route{},
+		readAhead: iceberg.NewTransfers(config.Sched, 0, metadataAhead), opening: sched.Tokens(1),
+		stores: map[[4]string]objstore.Store{}, routes: map[string]*route{},
 	}
 }
 

@@ -127,10 +127,13 @@ func (c *cluster) addTable() (pointer string, others []string) {
 	uuid := [16]byte{7}
 	settings := &controlpb.TableSettings{Format: "raw", FreshnessMs: 1000, RetentionMs: -1}
 	change := &controlpb.ChangeTableRequest{Topic: "orders", Change: &controlpb.ChangeTableRequest_Create{Create: settings}}
-	c.apply(&controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{Op: &controlpb.TablesCommand_Change{Change: change}, Uuid: uuid[:]}}})
+	c.apply(&controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{
+		Op: &controlpb.TablesCommand_Change{Change: change}, Uuid: uuid[:],
+	}}})
 	task := c.work(controlpb.TaskKind_TASK_KIND_TABLES)
 	prefix, ids := table.Prefix("c", topic.DefaultShare, "orders", uuid), 0
-	at := &iceberg.Place{Store: c.eu.Store, Prefix: prefix, URL: euURL + "/" + strings.TrimSuffix(prefix, "/"), NewID: func() string { ids++; return fmt.Sprint(ids) }}
+	at := &iceberg.Place{Store: c.eu.Store, Prefix: prefix, URL: euURL + "/" + strings.TrimSuffix(prefix, "/")}
+	at.NewID = func() string { ids++; return fmt.Sprint(ids) }
 	empty := iceberg.New(at, uuid)
 	next, _, err := empty.Commit(c.t.Context(), iceberg.Change{Schema: empty.Schema(), Time: time.Now().UnixMilli()})
 	must(c.t, err)

@@ -51,7 +51,9 @@ It needs the right admin, or own for the share of each topic. The cluster stores
 		if err != nil {
 			return notErased(o, err)
 		}
-		e := &erasure.Erasure{Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Waiting: &progress.Waiting{To: o.Err}, Topics: topics, Late: late, Now: f.now}
+		e := &erasure.Erasure{
+			Cluster: o.Client, Brokers: erasure.Agents{Config: f.brokers}, Waiting: &progress.Waiting{To: o.Err}, Topics: topics, Late: late, Now: f.now,
+		}
 		if err := f.choose(cmd, e); err != nil {
 			return cli.UsageError(err)
 		}

@@ -77,7 +77,8 @@ func (m *moving) command(cmd *cobra.Command, move string,
 	f.StringVar(&m.to, "to", "", "URL of the bucket that becomes the active one")
 	f.StringSliceVar(&m.buckets, "buckets", nil, "URLs of both buckets of the pair")
 	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
-		f.StringSliceVar(&m.rest.LeaveBehind, "leave-behind", nil, "go on without the objects of this `SHARE` that a bucket refuses; its consumers will wait for them")
+		f.StringSliceVar(&m.rest.LeaveBehind, "leave-behind", nil,
+			"go on without the objects of this `SHARE` that a bucket refuses; its consumers will wait for them")
 	})
 	m.addFlags(f)
 	f.Lookup("bucket").Usage = "URL of the new node's bucket, if a file of options has it; it must be that of --to"
@@ -213,7 +214,8 @@ func (m *moving) copyObjects(ctx context.Context, old objstore.Store, read *raft
 	}
 	err = m.rest.Run(ctx, config, standby.Bucket{Store: old, URL: m.from}, standby.Bucket{Store: to, URL: m.BucketURL}, read.State)
 	if failed, ofShare := errors.AsType[*standby.ShareError](err); ofShare && ctx.Err() == nil {
-		err = fmt.Errorf("%w; let this command read and write share %s in both of its buckets, or do without what they refuse: --leave-behind %[2]s", err, failed.Share)
+		err = fmt.Errorf("%w; let this command read and write share %s in both of its buckets, or do without what they refuse: --leave-behind %[2]s",
+			err, failed.Share)
 	}
 	if err != nil {
 		return fmt.Errorf("copy the rest to %s: %w", place.Name(m.BucketURL), err)
