@@ -79,8 +79,39 @@ func (b *bucket) GetRange(ctx context.Context, key string, position, length int6
 }
 
 func (b *bucket) Head(ctx context.Context, key string) (objstore.Info, error) {
+	if err := b.check("head", key); err != nil {
+		return objstore.Info{}, err
+	}
 	info, err := b.Store.Head(ctx, key)
 	return info, hide(err)
+}
+
+func (b *bucket) Multipart(ctx context.Context, key string) (objstore.Multipart, error) {
+	if err := b.check("put", key); err != nil {
+		return nil, err
+	}
+	u, err := b.Store.Multipart(ctx, key)
+	return upload{u, b, key}, err
+}
+
+type upload struct {
+	objstore.Multipart
+	bucket *bucket
+	key    string
+}
+
+func (u upload) Part(ctx context.Context, body [][]byte) error {
+	if err := u.bucket.check("put", u.key); err != nil {
+		return err
+	}
+	return u.Multipart.Part(ctx, body)
+}
+
+func (u upload) Complete(ctx context.Context) error {
+	if err := u.bucket.check("put", u.key); err != nil {
+		return err
+	}
+	return u.Multipart.Complete(ctx)
 }
 
 // hide answers as S3 does to a role that may list only a prefix.
