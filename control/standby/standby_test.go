@@ -262,7 +262,7 @@ func TestDamageIsCopiedOnlyIfTheBucketHasIt(t *testing.T) {
 	for _, size := range []int{100, 2*chunkSize + chunkSize/2} {
 		for _, encrypted := range []bool{true, false} {
 			if size > chunkSize && !encrypted {
-				continue // its check needs another read, so it finds only what the bucket has
+				continue // it has no checksum of all its bytes
 			}
 			synctest.Test(t, func(t *testing.T) {
 				c := newPair(t)
@@ -284,15 +284,20 @@ func TestDamageIsCopiedOnlyIfTheBucketHasIt(t *testing.T) {
 	}
 }
 
-func TestALargePlainSegmentIsCopied(t *testing.T) {
+func TestALargePlainSegmentIsReadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newPair(t)
 		key, body := c.commit(chunkSize, false)
 		c.eu.set(t, key, string(body))
-		p, _ := c.start()
-		c.wantWhole(c.us)
-		if o := (&object{key: key, size: int64(len(body)), segment: true}); !o.intact(t.Context(), c.eu, &checksums{plain: true}) || p.Ready() != nil {
-			t.Error("it counts as damaged")
+		var read atomic.Int64
+		c.eu.read = func(k string, body []byte) {
+			if k == key {
+				read.Add(int64(len(body)))
+			}
+		}
+		c.start()
+		if c.wantWhole(c.us); read.Load() != int64(len(body)) {
+			t.Errorf("%d bytes have crossed regions, for an object of %d", read.Load(), len(body))
 		}
 	})
 }

@@ -153,7 +153,7 @@ func (c *copier) copyInChunks(ctx context.Context, r *route, o *object) (err err
 		return unlessMissing(request(ctx, func(ctx context.Context) error { return upload.Part(ctx, [][]byte{chunk}) }))
 	})
 	if err == nil {
-		err = c.judge(o, sums.all, o.intact(ctx, r.from, &sums))
+		err = c.judge(o, sums.all, o.intact(&sums))
 	}
 	if err == nil {
 		if err = unlessMissing(request(ctx, upload.Complete)); err == nil {
@@ -179,15 +179,13 @@ func unlessMissing(err error) error {
 	return err
 }
 
-// intact checks an object that was read in chunks. A plain segment has no checksum of all its bytes, so it is read once more.
-func (o *object) intact(ctx context.Context, from objstore.Store, sums *checksums) bool {
-	switch {
-	case !o.segment:
+// intact checks an object that was read in chunks. A plain segment has no checksum of all its bytes. Reading it again would say nothing
+// about the bytes that were copied, so its readers find damage, by the CRCs of its batches.
+func (o *object) intact(sums *checksums) bool {
+	if !o.segment {
 		return iceberg.Intact(o.key, sums.all)
-	case sums.plain:
-		return segment.Verify(segment.ReaderAt(ctx, from, o.key, o.size), o.size) == nil
 	}
-	return sums.endsWithOwn
+	return sums.plain || sums.endsWithOwn
 }
 
 // checksums are those of the chunks so far.
