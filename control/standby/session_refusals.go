@@ -26,8 +26,8 @@ func (s *session) persistence(ctx context.Context, j *job) func(error) bool {
 			due = s.Sched.Now()-j.failing >= lasting || j.route.uncopied != nil // or each object of the share would hold the copy up
 		})
 		before := alone // the first may have come just before the end of a general fault
-		alone = needed && due && s.refusedAlone(ctx, j.route, err)
-		return needed && (!before || !alone)
+		alone = needed && s.refusedAlone(ctx, j.route, err)
+		return needed && (!due || !before || !alone)
 	}
 }
 
