@@ -45,7 +45,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported, HeldBack: a.heldBack.Producers,
 		Rules: a.rules.set, Denials: a.rules.gate.TakeDenials, Listeners: a.listenerUse, LoginVersion: a.loginVersion,
 		Topics: a.topicsChanged, Wants: a.rules.quotas.report, Parts: a.rules.quotas.setParts,
-		Authorities: a.authoritiesHook(), Standby: a.standby.report,
+		Authorities: a.authoritiesHook(), Standby: a.standby.report, OneRegion: a.standby.oneRegion.Load,
 	}, a.log)
 	a.rules.gate.CatchUp = a.membership.CatchUp
 	notice := time.AfterFunc(loginNotice, func() {

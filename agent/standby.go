@@ -28,6 +28,8 @@ const (
 type standbyChecks struct {
 	faults atomic.Pointer[[]client.ShareFault] // nil: a bucket has yet to be tried, or there is no standby
 	last   map[shareRole]standbyAttempt        // used only by checkStandby
+
+	oneRegion atomic.Bool // see client.Hooks
 }
 
 // standbyAttempt is the last test of a second bucket in one role.
@@ -54,12 +56,17 @@ func (c *standbyChecks) report() (faults []client.ShareFault, tried bool) {
 // checkStandby tries the second buckets at the start, when their settings change, and hourly, so that status knows who could follow a
 // failover.
 func (a *Agent) checkStandby(ctx context.Context) error {
+	var asked time.Time
 	for ok := true; ok; ok = sched.Pause(ctx, time.Second) {
 		uses, paired := a.standbyUses()
 		if !paired {
 			a.standby.faults.Store(nil)
 			a.standby.last = nil
 			continue
+		}
+		if len(uses) > 0 && time.Since(asked) >= standbyRetryMax {
+			a.standby.oneRegion.Store(a.client.AllAddressesAnswer(ctx))
+			asked = time.Now()
 		}
 		a.standby.tryDue(uses, time.Now(), func(u standbyUse) error { return a.stores.probe(ctx, u.share, u.role) })
 	}

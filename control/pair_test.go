@@ -257,3 +257,20 @@ func TestOnlyWhoHasTakenSomethingAwayWaits(t *testing.T) {
 	b.ok(puttingShare("next", firstBucket, ""))
 	b.equal(took("ann", b.now), false)
 }
+
+func TestSharesThatAreApartStayApartAtTheStandby(t *testing.T) {
+	b := newPairBed(t)
+	b.ok(puttingShare("away", "s3://away", ""))
+	b.ok(puttingShare("far", "s3://far", ""))
+	pair := func(away string) *controlpb.PairCommand {
+		return pairing(bucketAt(secondBucket, ""), pairedShare("away", away, ""), pairedShare("far", "s3://far-us", ""), pairedShare("later", "s3://later-us", ""))
+	}
+	for _, taken := range []string{firstBucket, secondBucket, "s3://us/other", "s3://far", "s3://far-us"} {
+		b.refused(pair(taken), "a second bucket of its own")
+	}
+	b.ok(pair("s3://away-us"))
+	b.refused(puttingShare("later", secondBucket, ""), "which has the copy of share")
+	b.ok(puttingShare("later", "s3://later", ""))
+	b.ok(pairing(nil, pairedShare("beside", "s3://away-us/beside", "")))
+	b.ok(puttingShare("beside", "s3://away/beside", ""))
+}

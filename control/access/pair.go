@@ -105,7 +105,31 @@ func (s *Reader) checkPaired(in *controlpb.Share) base.Status {
 	if s.pair.pb == nil || (known && have.PB.GetKmsKey() == in.GetKmsKey()) {
 		return base.Status{}
 	}
-	return s.checkSecondPlace(s.pair.pb, in)
+	if why := s.checkSecondPlace(s.pair.pb, in); why.Code != 0 || known {
+		return why
+	}
+	return s.checkApart(s.pair.pb, in)
+}
+
+// checkApart refuses a share whose named second bucket would join what is apart now, or would mix copies with live objects. Whoever has
+// credentials for one share's bucket could read the other share, or the keys in meta/, and emptying the standby would destroy records.
+func (s *Reader) checkApart(p *controlpb.Pair, sh *controlpb.Share) base.Status {
+	named := namedIn(p, sh.GetName()).GetBucket()
+	if named == "" {
+		return base.Status{}
+	}
+	first, second := place.Of(sh.GetBucket()), place.Of(named)
+	for name, other := range base.Each(&s.config.shares, "") {
+		itsFirst, itsSecond := place.Of(other.PB.GetBucket()), place.Of(standbyIn(p, other.PB).GetBucket())
+		switch {
+		case name == sh.GetName():
+		case second.SameBucket(itsFirst) || (second.SameBucket(itsSecond) && !first.SameBucket(itsFirst)):
+			return base.Refuse(kafka.PolicyViolation, "share %q would be copied to %s, which share %q uses: give it a second bucket of its own", sh.GetName(), place.Name(named), name)
+		case first.SameBucket(itsSecond):
+			return base.Refuse(kafka.PolicyViolation, "share %q is in %s, which has the copy of share %q: use another bucket", sh.GetName(), place.Name(sh.GetBucket()), name)
+		}
+	}
+	return base.Status{}
 }
 
 // checkSecondPlace refuses a share that a pair would not copy, or would protect less.
@@ -142,7 +166,11 @@ func (s *Reader) PlanPair(in *controlpb.Pair) (*controlpb.Pair, base.Status) {
 		if why := s.checkSecondPlace(next, sh.PB); why.Code != 0 {
 			return nil, why
 		}
-		if was := standbyIn(s.pair.pb, sh.PB).GetBucket(); was != "" && place.Of(was) != place.Of(standbyIn(next, sh.PB).GetBucket()) {
+		if was := standbyIn(s.pair.pb, sh.PB).GetBucket(); was == "" {
+			if why := s.checkApart(next, sh.PB); why.Code != 0 {
+				return nil, why
+			}
+		} else if place.Of(was) != place.Of(standbyIn(next, sh.PB).GetBucket()) {
 			return nil, base.Refuse(kafka.PolicyViolation, "share %q is copied to %s already: to copy it elsewhere, run isthmus standby delete first", name, place.Name(was))
 		}
 	}

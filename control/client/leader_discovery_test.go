@@ -312,3 +312,13 @@ func TestAgentWithoutALeaderIsNotReady(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientKnowsWhetherAnAddressIsOfNoRunningNode(t *testing.T) {
+	for want, second := range map[bool]*script{true: {}, false: nil} {
+		inVirtualTime(t, func(t *testing.T) {
+			if c := serveWith(t, func(*Config) {}, &nodeAuth{cluster: "x"}, &script{}, second); c.AllAddressesAnswer(t.Context()) != want {
+				t.Errorf("that all answer is not %t", want)
+			}
+		})
+	}
+}

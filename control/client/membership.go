@@ -45,6 +45,8 @@ type Hooks struct {
 	Faults func() []ShareFault
 	// Standby returns the shares whose second buckets the agent can't use, and whether it has tried them all. It may be nil.
 	Standby func() (faults []ShareFault, tried bool)
+	// OneRegion reports whether the agent lacks an address of the standby's control nodes.
+	OneRegion func() bool
 	// HeldBack returns the producers that their own settings hold back. It may be nil.
 	HeldBack func() []slowproducer.Producer
 	// Listeners returns the open connections of each listener. It may be nil.

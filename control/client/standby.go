@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/metadata"
@@ -127,7 +128,23 @@ func standbyCheck(hooks *Hooks) *controlpb.StandbyCheck {
 	if !tried {
 		return nil
 	}
-	return &controlpb.StandbyCheck{Faults: faultsProto(faults)}
+	return &controlpb.StandbyCheck{Faults: faultsProto(faults), OneRegion: hooks.OneRegion != nil && hooks.OneRegion()}
+}
+
+// AllAddressesAnswer reports whether each of Config.Addrs reaches a node that runs. Those that wait at a standby don't listen.
+func (c *Client) AllAddressesAnswer(ctx context.Context) bool {
+	c.nodes.mu.Lock()
+	all := slices.Clone(c.nodes.all)
+	c.nodes.mu.Unlock()
+	return !slices.ContainsFunc(all, func(n node) bool {
+		if n.learned {
+			return false
+		}
+		ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+		defer cancel()
+		_, answers, _ := c.ask(ctx, n, searchTimeout) // why it doesn't lead is of no interest
+		return !answers
+	})
 }
 
 func faultsProto(faults []ShareFault) (out []*controlpb.ShareFault) {

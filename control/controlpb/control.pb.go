@@ -5425,6 +5425,7 @@ func (x *HeartbeatRequest) GetStandby() *StandbyCheck {
 type StandbyCheck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Faults        []*ShareFault          `protobuf:"bytes,1,rep,name=faults,proto3" json:"faults,omitempty"`
+	OneRegion     bool                   `protobuf:"varint,2,opt,name=one_region,json=oneRegion,proto3" json:"one_region,omitempty"` // all its addresses of the control plane answer, so none is of a node that waits at the standby
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5464,6 +5465,13 @@ func (x *StandbyCheck) GetFaults() []*ShareFault {
 		return x.Faults
 	}
 	return nil
+}
+
+func (x *StandbyCheck) GetOneRegion() bool {
+	if x != nil {
+		return x.OneRegion
+	}
+	return false
 }
 
 // TopicsVersion counts the changes of topics. Only counts of one term can be compared.
@@ -11844,9 +11852,11 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"quotaWants\x12G\n" +
 	"\x0eheld_producers\x18\x10 \x03(\v2 .isthmus.control.v1.HeldProducerR\rheldProducers\x12F\n" +
 	"\fcertificates\x18\x18 \x03(\v2\".isthmus.control.v1.DueCertificateR\fcertificates\x12:\n" +
-	"\astandby\x18\x19 \x01(\v2 .isthmus.control.v1.StandbyCheckR\astandby\"F\n" +
+	"\astandby\x18\x19 \x01(\v2 .isthmus.control.v1.StandbyCheckR\astandby\"e\n" +
 	"\fStandbyCheck\x126\n" +
-	"\x06faults\x18\x01 \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\"=\n" +
+	"\x06faults\x18\x01 \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\x12\x1d\n" +
+	"\n" +
+	"one_region\x18\x02 \x01(\bR\toneRegion\"=\n" +
 	"\rTopicsVersion\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\"\x9c\x01\n" +

@@ -160,6 +160,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 		faults: shareFaults(r.GetFaults(), answer.GetShares()), held: heldProducers(r.GetHeldProducers()),
 		certificates: certreport.Read(r.GetCertificates()), quotas: quota.Reached(quotaWants(r.GetQuotaWants())),
 		triedStandby: r.GetStandby() != nil && s.paired.Load(), standbyFaults: shareFaults(r.GetStandby().GetFaults(), answer.GetShares()),
+		oneRegion: r.GetStandby().GetOneRegion(),
 	})
 	s.clientListeners.report(x.ID, x.Group, r.GetUsers(), s.now(), s.config.Raft.Limits.Lease)
 	answer.QuotaParts = s.divideQuotas(&x, answer.GetAgents(), r.GetQuotaWants())

@@ -29,6 +29,7 @@ type agentReport struct {
 	quotas       []string // that make its clients wait
 
 	triedStandby  bool // it has tried the second buckets of its shares
+	oneRegion     bool // it has no address of the standby's control nodes
 	standbyFaults []*controlpb.ShareFault
 }
 

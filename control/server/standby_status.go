@@ -142,8 +142,14 @@ func (x *standbyFacts) lateFindings() []finding.Finding {
 // reachFindings names the groups with running agents that can't use a second bucket, or haven't tried.
 func reachFindings(st *control.State, reports map[uint64]agentReport, visited func(int)) []finding.Finding {
 	faults := map[string]*controlpb.ShareFault{} // nil: an agent has not tried
+	stays := map[string]bool{}
 	for x := range st.ActiveSessions() {
-		if r := reports[x.ID]; len(r.standbyFaults) > 0 {
+		r := reports[x.ID]
+		// The owner's agents may have twins in the second region, which can't be seen while they wait. Nobody knows that of a partner's.
+		if r.oneRegion && st.IsInvited(x.Group) && st.Guest(x.Group) == nil {
+			stays[x.Group] = true
+		}
+		if len(r.standbyFaults) > 0 {
 			faults[x.Group] = r.standbyFaults[0]
 		} else if !r.triedStandby && faults[x.Group] == nil {
 			faults[x.Group] = nil
@@ -158,6 +164,10 @@ func reachFindings(st *control.State, reports map[uint64]agentReport, visited fu
 			f = finding.StandbyReach.Problem("group %s can't %s share %s in %s", group, verbOfRole(x.GetRole()), x.GetShare(), bucket).Because(x.GetReason())
 			f = f.Run("If its role lacks that bucket", "share role --group %s", group)
 		}
+		few.Add(f.Of(finding.Group, group).By(group))
+	}
+	for _, group := range slices.Sorted(maps.Keys(stays)) {
+		f := finding.StandbyReach.Warning("group %s has agents that know only this region's control plane: they need the second region's in --control too", group)
 		few.Add(f.Of(finding.Group, group).By(group))
 	}
 	return few.All("groups may not follow a failover", "")

@@ -33,7 +33,7 @@ type fault struct {
 }
 
 func (f fault) counts(now time.Duration) bool {
-	passes := mayPass(f.err) || errors.Is(f.err, objstore.ErrNotFound) || errors.Is(f.err, errSuperseded) || errors.Is(f.err, errKey)
+	passes := mayPass(f.err) || errors.Is(f.err, objstore.ErrNotFound) || errors.Is(f.err, errSuperseded)
 	return f.err != nil && (!passes || now-f.since >= lasting)
 }
 

@@ -43,6 +43,9 @@ func TestStandbyPage(t *testing.T) {
 	copier := r.copying.with("ISTHMUS_HTTP=" + freeport.Of(t)).start(pair[1].Text)
 	r.startNode(r.nodes[1], pair[2].Text)
 	r.shows(r.section("Check", 1)[0].Text, "✓ A failover to")
+	unprepared := r.partner.agent("isthmus agent --config agent.yaml --control " + r.nodes[0].address)
+	r.shows("isthmus status", "The agents of acme may not follow")
+	unprepared.terminate()
 
 	r.follow(r.section("Switch", 1)...)
 	r.orders("switched")

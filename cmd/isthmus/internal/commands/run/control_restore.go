@@ -72,7 +72,7 @@ isthmus standby switch or failover.`,
 			"  isthmus control restore control.backup --bucket file:///var/lib/isthmus/bucket --data-dir ./control",
 	}
 	f := cmd.Flags()
-	r.addFlags(f)
+	r.addFlags(f, false)
 	f.StringSliceVar(&r.shares, "share-bucket", nil, "SHARE=URL: the share's objects are in another bucket now")
 	f.BoolVar(&r.withoutStandby, "without-standby", false, "restore although the other bucket of the pair can't be read; if the cluster has moved there, that splits it")
 	out := cli.AddOutputFlag(cmd)
@@ -98,15 +98,17 @@ isthmus standby switch or failover.`,
 	return cmd
 }
 
-// addFlags adds the flags that a restore shares with a switch and a failover.
-func (r *restoring) addFlags(f *pflag.FlagSet) {
+// addFlags adds the flags that a restore shares with a switch and a failover. A switch promises to keep the cluster's authority.
+func (r *restoring) addFlags(f *pflag.FlagSet, keepsAuthority bool) {
 	f.StringVar(&r.BucketURL, "bucket", "", "URL of the cluster's bucket")
 	f.StringVar(&r.Raft.Dir, "data-dir", "", "new folder for the control plane's log")
 	f.BoolVar(&r.Raft.Diskless, "diskless", false, "restore for isthmus control --diskless, and ignore --data-dir; needs --secrets-key")
 	f.StringVar(&r.Cluster, "cluster", r.Cluster, "name of the cluster")
 	f.StringVar(&r.Raft.NodeID, "id", r.Raft.NodeID, "id of the new node")
 	f.StringVar(&r.SecretsKey, "secrets-key", "", secretsKeyUsage)
-	f.BoolVar(&r.newAuthority, "new-authority", false, "do without the former secrets key: records and offsets stay, but the pin changes, and certificates and passwords are lost")
+	if !keepsAuthority {
+		f.BoolVar(&r.newAuthority, "new-authority", false, "do without the former secrets key: records and offsets stay, but the pin changes, and certificates and passwords are lost")
+	}
 	f.BoolVar(&r.drop, "drop-missing", false, "remove records from the index whose objects are missing; without it, consumers wait for them")
 	f.BoolVar(&r.gap, "accept-gap", false, "if a part of the journal is gone or damaged, lose everything from there on")
 	f.BoolVar(&r.withoutTable, "without-log-table", false, "if the log ends in a table that can't be used, lose what only that table has")

@@ -22,7 +22,8 @@ var lostWithAuthority = []string{
 	"invitations that are still open, because they contain the pin",
 }
 
-const withoutKey = "if the key is lost or its region has failed, use a replica of the key, or restore everything else with --new-authority and a new --secrets-key"
+const withoutKey = "check which key the control nodes have, or use its replica. Only if it is lost for good, restore or fail over with --new-authority " +
+	"and a new --secrets-key: the pin then changes, and all passwords and certificates are lost"
 
 var errRestoreKey = errors.New("the cluster's authority is encrypted: name its key with --secrets-key, as for isthmus control; " + withoutKey)
 

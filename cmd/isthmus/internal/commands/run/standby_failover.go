@@ -67,6 +67,11 @@ func (m *moving) trySwitch(ctx context.Context, o raft.RestoreOptions, checkKey 
 func (m *moving) failOver(ctx context.Context, o raft.RestoreOptions, checkKey restoreCheck, result *restoreReport,
 	confirm func(loss, question string) error,
 ) (*raft.Restored, error) {
+	if m.newAuthority {
+		if err := confirm("With a new authority the pin changes, and all passwords and certificates are lost.", "Go on"); err != nil {
+			return nil, err
+		}
+	}
 	if !m.withoutOld {
 		restored, err := m.trySwitch(ctx, o, checkKey, confirm)
 		if !errors.Is(err, raft.ErrOldBucket) || ctx.Err() != nil {

@@ -103,3 +103,16 @@ func TestAFailoverWithoutTheOldBucketChangesNothingUnlessConfirmed(t *testing.T)
 		t.Errorf("it ends with %v, and the standby has the claims %+v: %v", err, claims, unread)
 	}
 }
+
+func TestOnlyAConfirmedFailoverGivesUpTheAuthority(t *testing.T) {
+	m, o, old := newFailover(t)
+	m.newAuthority = true
+	no := errors.New("no")
+	_, err := m.failOver(t.Context(), o, func(context.Context, *raft.Restored) error { return nil }, &restoreReport{}, func(string, string) error { return no })
+	if claims, unread := old.Claims(t.Context()); !errors.Is(err, no) || unread != nil || claims.Copy {
+		t.Errorf("it ends with %v, and the old bucket has the claims %+v: %v", err, claims, unread)
+	}
+	if newStandbySwitch().Flags().Lookup("new-authority") != nil {
+		t.Error("a switch, which loses nothing, can lose the authority")
+	}
+}

@@ -80,7 +80,7 @@ func (m *moving) command(cmd *cobra.Command, move string,
 		f.StringSliceVar(&m.rest.LeaveBehind, "leave-behind", nil,
 			"go on without the objects of this `SHARE` that a bucket refuses; its consumers will wait for them")
 	})
-	m.addFlags(f)
+	m.addFlags(f, move == moveSwitch)
 	f.Lookup("bucket").Usage = "URL of the new node's bucket, if a file of options has it; it must be that of --to"
 	f.Lookup("diskless").Usage = "begin the incarnation for isthmus control --diskless, even with --data-dir"
 	out := cli.AddOutputFlag(cmd)
