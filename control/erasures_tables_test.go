@@ -261,3 +261,21 @@ func TestOnlyAFilteredTableKeepsDeletesAtSupersededOffsets(t *testing.T) {
 		}
 	}
 }
+
+func TestTablesAreSweptAfterASwitch(t *testing.T) {
+	b := newTableBed(t)
+	for share := range b.EachShare {
+		b.MoveShare(share, "mem://eu")
+	}
+	b.pass(tableSweep)
+	b.report(b.work(), table.Result{Partitions: []table.Partition{{Next: 100}}})
+	b.ok(pairing(bucketAt("mem://us", "")))
+	b.equal(b.TablesHaveLeftovers(), false)
+	b.SwapBuckets(nil)
+	b.equal(b.TablesHaveLeftovers(), true)
+	b.report(b.work(), table.Result{Partitions: []table.Partition{{Next: 100}}, Garbage: []string{"data/old.parquet"}})
+	b.equal(b.TablesHaveLeftovers(), true)
+	b.pass(tableMaintain + b.delay)
+	b.report(b.work(), table.Result{Partitions: []table.Partition{{Next: 100}}})
+	b.equal(b.TablesHaveLeftovers(), false)
+}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -50,6 +52,19 @@ func (s *State) SwapBuckets(failover *controlpb.Failover) {
 	}
 	s.access.SwapBuckets(failover)
 	s.moveTables(func(string) bool { return true })
+	for _, t := range s.tables.byNumber.Values() {
+		t = proto.CloneOf(t)
+		t.Swept = 0
+		s.tables.put(t)
+	}
+}
+
+// TablesHaveLeftovers reports whether the active bucket may still have files of a table that its copy had yet to delete. Only workers
+// can tell them from those that they are writing.
+func (s *State) TablesHaveLeftovers() bool {
+	return slices.ContainsFunc(s.tables.byNumber.Values(), func(t *controlpb.Table) bool {
+		return t.GetSwept() == 0 || (len(t.GetGarbage()) > 0 && t.GetGarbage()[0].GetSince() <= t.GetSwept())
+	})
 }
 
 // awaitsStandby reports whether an erasure has ended here, but is not known to have at the standby.

@@ -100,8 +100,8 @@ func (c Claimed) of(incarnation uint32) clusterObject {
 	return clusterObject{}
 }
 
-// TookOver returns the incarnation of the other bucket from which Begun descends, or 0.
-func (c Claimed) TookOver() uint32 {
+// tookOver returns the incarnation of the other bucket from which Begun descends, or 0.
+func (c Claimed) tookOver() uint32 {
 	o := c.of(c.Begun)
 	for o.From != 0 && o.From < o.Incarnation && !o.Copy {
 		o = c.of(o.From)
@@ -112,12 +112,20 @@ func (c Claimed) TookOver() uint32 {
 	return o.Incarnation
 }
 
-// Crossed reports whether Begun continues an incarnation of the other bucket directly.
-func (c Claimed) Crossed() bool { return c.of(c.of(c.Begun).From).Copy }
+// CrossedFrom returns the incarnation that the last switch or failover among the ancestors of Begun has continued here, or 0. A backup of the
+// other bucket doesn't count: it may have forgotten objects that a newer one needs. directly says that no restore has followed.
+func (c Claimed) CrossedFrom() (incarnation uint32, directly bool) {
+	for o := c.of(c.Begun); o.From != 0 && o.From < o.Incarnation; o = c.of(o.From) {
+		if o.Crossed {
+			return o.From, o.Incarnation == c.Begun
+		}
+	}
+	return 0, false
+}
 
 // continues reports whether the newest incarnation that has begun in either bucket is here, and no other competes with it.
 func (c Claimed) continues(other Claimed) bool {
-	return c.Begun > other.Begun && (other.Copy || other.Begun <= c.TookOver())
+	return c.Begun > other.Begun && (other.Copy || other.Begun <= c.tookOver())
 }
 
 // Active returns which bucket of a pair the cluster runs at: 0 for a, and 1 for b. The other one may be empty, and may still have an

@@ -43,6 +43,8 @@ type clusterObject struct {
 	Copy bool `json:"copy,omitempty"`
 	// From is the incarnation that a restore has continued.
 	From uint32 `json:"from,omitempty"`
+	// Crossed means that a switch or a failover has brought From here from the other bucket.
+	Crossed bool `json:"crossed,omitempty"`
 }
 
 // firstClaimKey returns the key of the object that records which cluster a prefix belongs to.

@@ -10,6 +10,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -147,7 +149,7 @@ func (d *dataDir) create(cluster, node string) (Identity, error) {
 	if d.has(unfinishedFile) {
 		return Identity{}, fmt.Errorf("a restore, switch or failover has not finished data directory %s: run that command again", d.path)
 	}
-	for _, name := range []string{"log.db", "snapshots", "ca"} {
+	for _, name := range dataFiles {
 		if d.has(name) {
 			return Identity{}, d.refuse(incompleteDir("there is " + name + " and no node.json"))
 		}
@@ -228,32 +230,31 @@ func (d *dataDir) has(name string) bool {
 
 // beginRestore marks an empty directory as unfinished, or empties one that is.
 func (d *dataDir) beginRestore() error {
-	if d.has(unfinishedFile) && !d.has("node.json") {
-		return d.empty()
-	}
 	files, err := os.ReadDir(d.path)
 	if err != nil {
 		return fmt.Errorf("read data directory %s: %w", d.path, err)
 	}
+	unfinished := slices.ContainsFunc(files, func(f os.DirEntry) bool { return f.Name() == unfinishedFile && f.Type().IsRegular() })
 	for _, f := range files {
-		if f.Name() != "lock" {
+		own := slices.Contains(dataFiles, f.Name()) || f.Name() == unfinishedFile || strings.HasPrefix(f.Name(), "."+unfinishedFile) // the mark's temporary file
+		if f.Name() != "lock" && (!unfinished || !own) {
 			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is intact, start it with isthmus control --data-dir %s",
 				d.path, f.Name(), shell.Quote(d.path))
 		}
 	}
-	if err := os.WriteFile(filepath.Join(d.path, unfinishedFile), nil, 0o600); err != nil {
+	if err := errors.Join(os.WriteFile(filepath.Join(d.path, unfinishedFile), nil, 0o600), d.empty()); err != nil {
 		return fmt.Errorf("write data directory %s: %w", d.path, err)
 	}
 	return d.sync()
 }
 
+// dataFiles are what a data directory has beside node.json and its lock.
+var dataFiles = []string{"log.db", "snapshots", "ca"}
+
 // empty removes what a restore has written, but for its mark.
-func (d *dataDir) empty() error {
-	files, err := os.ReadDir(d.path)
-	for _, f := range files {
-		if f.Name() != "lock" && f.Name() != unfinishedFile {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(d.path, f.Name())))
-		}
+func (d *dataDir) empty() (err error) {
+	for _, name := range dataFiles {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(d.path, name)))
 	}
 	return err
 }

@@ -264,7 +264,7 @@ func (r *Restored) claimNext(ctx context.Context, key string, next uint32) error
 	r.claim.identity = r.Identity
 	object := clusterObject{
 		ClusterID: r.Identity.ClusterID, Cluster: r.Identity.Cluster, Incarnation: next, Created: time.Now().UTC().Format(time.RFC3339),
-		Diskless: r.options.Diskless, From: r.From,
+		Diskless: r.options.Diskless, From: r.From, Crossed: r.Crossed,
 	}
 	err := r.claim.retry(ctx, func(ctx context.Context) error {
 		return r.claim.createObject(ctx, key, parallelPuts, func(put int) any { object.Put = put; return object })

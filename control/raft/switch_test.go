@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -431,7 +432,7 @@ func TestAFailedRestoreLeavesItsDirectoryEmpty(t *testing.T) {
 	b.close(b.lead())
 	r, err := b.tryRestore(nil)
 	if err == nil {
-		err = errors.Join(os.Mkdir(filepath.Join(r.options.Dir, "authority"), 0o700), r.Close())
+		err = errors.Join(os.Mkdir(filepath.Join(r.options.Dir, "ca"), 0o700), r.Close())
 	}
 	if files, _ := os.ReadDir(r.options.Dir); err != nil || len(files) > 0 {
 		t.Errorf("the directory has %v: %v", files, err)
@@ -460,4 +461,38 @@ func TestAKilledSwitchCanBeRepeatedInItsDirectory(t *testing.T) {
 	us.must(os.Remove(filepath.Join(o.Dir, "node.json")))
 	_, err = newRestored(o.RestoreOptions)
 	us.refuses(err, "is not empty")
+}
+
+func TestOnlyASwitchOrAFailoverCrosses(t *testing.T) {
+	t.Parallel()
+	eu, us, first := newPair(t)
+	eu.must(first.Close())
+	us.must(us.save(Switch(t.Context(), us.switchOptions())))
+	switched, err := us.switchOptions().target().Claims(t.Context())
+	us.must(err)
+	for restored, want := range map[uint32]string{0: "1 true", 2: "1 false", 1: "0 false"} { // 1 is a backup of the other bucket
+		c := switched
+		if restored != 0 {
+			c.Begun, c.claims = 3, append(slices.Clone(c.claims), clusterObject{Incarnation: 3, From: restored})
+		}
+		if got := fmt.Sprint(c.CrossedFrom()); got != want {
+			t.Errorf("after a restore of incarnation %d: %s", restored, got)
+		}
+	}
+}
+
+func TestARestoreDeletesNothingThatItHasNotWritten(t *testing.T) {
+	t.Parallel()
+	for _, names := range [][]string{{"restoring/notes", "log.db"}, {"restoring", "log.db", "secrets.key"}} {
+		d := &dataDir{path: t.TempDir()}
+		for _, name := range names {
+			path := filepath.Join(d.path, name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := d.beginRestore(); err == nil || slices.ContainsFunc(names, func(name string) bool { return !d.has(name) }) {
+			t.Errorf("a directory with %v is emptied: %v", names, err)
+		}
+	}
 }

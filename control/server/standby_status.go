@@ -52,7 +52,7 @@ func (s *service) judgeStandby(st *control.State, visited func(int)) (*controlpb
 		elected: st.ElectedAt(), servedUntil: st.ElectedAt() - st.Outage(),
 	}
 	all := append(x.copyFindings(), reachFindings(st, s.leases.reported(), visited)...)
-	if status.Copied = x.copied(p) > 0; status.GetCopied() {
+	if status.Copied = x.copied(p) > 0 && !x.report.KeyFails && !x.report.Refused; status.GetCopied() {
 		status.LagMs = x.lag().Milliseconds()
 	}
 	status.Ready = status.GetCopied() && len(all) == 0
@@ -108,7 +108,7 @@ func (x *standbyFacts) copyFindings() (all []finding.Finding) {
 		if x.report.KeyFails {
 			f = finding.StandbyCopy.Warning("the secrets key doesn't open the copy in %s", bucket)
 		}
-		add(late || x.copied(x.pair) == 0 || x.report.KeyFails, f.Because(reason))
+		add(late || x.copied(x.pair) == 0 || x.report.KeyFails || x.report.Refused, f.Because(reason))
 	}
 	if x.copied(x.pair) > 0 && x.report.Written.Sub(x.report.NodeWaited) > nodeSilence {
 		add(false, finding.StandbyCopy.Warning("no control node waits at %s, so nothing would serve after a failover: start isthmus control --standby there", bucket))

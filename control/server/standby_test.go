@@ -162,6 +162,7 @@ func TestWhatStatusSaysAboutTheCopy(t *testing.T) {
 		"a fault":         {func(x *standbyFacts) { x.report.Faults = []string{"denied"} }, "0s isthmus standby run can't copy everything"},
 		"no control node": {func(x *standbyFacts) { x.report.Written = x.report.NodeWaited.Add(3 * time.Minute) }, "0s no control node waits"},
 		"a disabled key":  {func(x *standbyFacts) { x.report.Faults, x.report.KeyFails = []string{"disabled"}, true }, "0s !the secrets key"},
+		"a refused share": {func(x *standbyFacts) { x.report.Faults, x.report.Refused = []string{"denied"}, true }, "0s !isthmus standby run can't"},
 		"older":           {func(x *standbyFacts) { x.report.Rules-- }, "0s isthmus standby run is older"},
 		"settled":         {func(x *standbyFacts) { x.pair.Failover = &controlpb.Failover{} }, "0s"},
 		"not compared":    {func(x *standbyFacts) { x.pair.Failover, x.report.LateKept = &controlpb.Failover{}, true }, "0s mem://second may have records"},

@@ -316,7 +316,8 @@ func (c *cluster) failOverTo(b *bucket) {
 // continueAt begins the next incarnation.
 func (c *cluster) continueAt(b *bucket, st *control.State) {
 	from := st.Meta().Incarnation
-	b.set(c.t, fmt.Sprintf("c/meta/%d/cluster", from+1), fmt.Sprintf(`{"cluster_id":"id","cluster":"c","incarnation":%d,"from":%d}`, from+1, from))
+	claim := fmt.Sprintf(`{"cluster_id":"id","cluster":"c","incarnation":%d,"from":%d,"crossed":%t}`, from+1, from, b != c.active)
+	b.set(c.t, fmt.Sprintf("c/meta/%d/cluster", from+1), claim)
 	_, err := c.direct(b).Journal(from).Close(c.t.Context(), c.index+1, "a restore")
 	must(c.t, err)
 	c.state, c.active, c.journal = st, b, journal.Copy{Place: c.direct(b).Journal(from + 1)}

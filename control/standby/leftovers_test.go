@@ -132,3 +132,17 @@ func TestLateRecordsThatWereGivenUpAreNoLongerOffered(t *testing.T) {
 		}
 	})
 }
+
+func TestAnotherClustersObjectsAreNoLeftovers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, late := newFailover(t)
+		marker := segment.MarkerKey("c", topic.DefaultShare)
+		must(t, c.us.Store.Delete(t.Context(), marker))
+		c.us.set(t, marker, `{"cluster_id":"other"}`)
+		c.us.set(t, late, "its records")
+		c.start()
+		if wantFault(t, c.report(), "belong to another cluster"); c.us.get(late) == nil {
+			t.Error("its object is deleted")
+		}
+	})
+}

@@ -82,7 +82,7 @@ func TestAShareThatDeniesEverythingHoldsNoOtherUp(t *testing.T) {
 				}
 				ours := c.produce()
 				r := c.report()
-				if wantFault(t, r, "share acme"); r.Index != c.index || c.us.get(ours) == nil || c.us.get(own) != nil {
+				if wantFault(t, r, "share acme"); !r.Refused || r.Index != c.index || c.us.get(ours) == nil || c.us.get(own) != nil {
 					t.Fatalf("%s, %t: the log ends with entry %d, the report is %+v, and the copy has %v", side, atStart, c.index, r, c.us.keys("c/data/"))
 				}
 				if p.second.get(trimmed) != nil && r.DeletedUntil == c.state.Time() {
@@ -90,7 +90,7 @@ func TestAShareThatDeniesEverythingHoldsNoOtherUp(t *testing.T) {
 				}
 				c.buckets[side].intercept(nil)
 				time.Sleep(2 * time.Minute)
-				if r := c.report(); len(r.Faults) > 0 || r.DeletedUntil != c.state.Time() || p.second.get(last) == nil || p.second.get(trimmed) != nil {
+				if r := c.report(); len(r.Faults) > 0 || r.Refused || r.DeletedUntil != c.state.Time() || p.second.get(last) == nil || p.second.get(trimmed) != nil {
 					t.Errorf("%s, %t: after the repair, the report is %+v", side, atStart, r)
 				}
 			})

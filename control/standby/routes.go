@@ -143,15 +143,20 @@ func (c *copier) copyMarker(ctx context.Context, r *route) error {
 	if err != nil || body == nil {
 		return err
 	}
-	var marker struct {
-		ClusterID string `json:"cluster_id"`
-	}
-	if json.Unmarshal(body, &marker) != nil || marker.ClusterID != c.meta.ClusterID {
+	if !c.isOwn(body) {
 		return fmt.Errorf("%s in %s says that the objects belong to another cluster: give the share another second bucket or prefix",
 			key, place.Name(r.standby.GetBucket()))
 	}
 	r.marked.Store(true)
 	return nil
+}
+
+// isOwn reports whether an owner marker names this cluster.
+func (c *copier) isOwn(body []byte) bool {
+	var marker struct {
+		ClusterID string `json:"cluster_id"`
+	}
+	return json.Unmarshal(body, &marker) == nil && marker.ClusterID == c.meta.ClusterID
 }
 
 // writeCanary stores the object by which agents see that they can use the second bucket's KMS key.

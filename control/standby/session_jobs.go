@@ -93,6 +93,7 @@ type loss struct {
 	share string
 	// replaces says that a worker has written it in place of other objects. The copy may have the only records then, so it keeps them.
 	replaces bool
+	refused  bool // the active bucket may have it
 }
 
 // lose notes that the copy does without a job. The caller holds mu.
@@ -102,7 +103,7 @@ func (s *session) lose(j *job) {
 	} else if !known {
 		s.Logger.Warn(lacksToo, "error", j.err)
 	}
-	s.lost[s.keyOf(j)] = loss{share: j.route.share, replaces: j.table != nil || j.segment.ID.Sequence > segment.FirstTask}
+	s.lost[s.keyOf(j)] = loss{share: j.route.share, replaces: j.table != nil || j.segment.ID.Sequence > segment.FirstTask, refused: !isGone(j.err)}
 }
 
 // holding returns the shares in whose second bucket nothing may be deleted. The caller holds mu.

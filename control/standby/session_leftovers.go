@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/objstore/hidden"
 	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -24,7 +25,8 @@ type leftovers struct {
 }
 
 func leftoversIn(active side, claimed raft.Claimed, st *control.State) leftovers {
-	l := leftovers{incarnation: claimed.TookOver(), tables: claimed.Crossed()}
+	var l leftovers
+	l.incarnation, l.tables = claimed.CrossedFrom()
 	for _, f := range st.Forks() {
 		if place.Of(f.GetBucket().GetBucket()) == place.Of(active.url) {
 			l.journals = append(l.journals, f.GetIncarnation())
@@ -72,6 +74,15 @@ func (s *session) sweepLeftovers(ctx context.Context, r *route) error {
 	unknown = slices.DeleteFunc(unknown, func(key string) bool { folder, isFile := s.folderOf(r, key); return !isFile || tables[folder] })
 	if lacks != "" && len(listed) > 0 {
 		return fmt.Errorf("it lacks %s, so it keeps the objects which that may have replaced", lacks)
+	}
+	if len(listed)+len(unknown) == 0 {
+		return nil
+	}
+	key := segment.MarkerKey(s.Cluster, r.share)
+	if marker, err := hidden.Get(ctx, r.from, key); err != nil { // the route knows only that of the second bucket
+		return fmt.Errorf("it keeps its unknown objects until it has an owner marker: %w", err)
+	} else if !s.isOwn(marker) {
+		return fmt.Errorf("%s says that its objects belong to another cluster", key)
 	}
 	return s.queueUnknown(deletion{route: r, active: true}, listed, unknown)
 }

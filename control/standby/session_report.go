@@ -79,6 +79,9 @@ func (s *session) describe() *report.Report {
 	if err := s.jobFault(now); err != nil && !slices.Contains(r.Faults, shorten(err.Error())) {
 		r.Faults = append(r.Faults, shorten(err.Error()))
 	}
+	for _, l := range s.lost {
+		r.Refused = r.Refused || l.refused
+	}
 	if len(s.lost) > 0 {
 		r.Faults = append(r.Faults, shorten(fmt.Sprintf("the active bucket lacks or denies objects that the cluster needs, so the standby lacks them: %d, such as %s",
 			len(s.lost), slices.Min(slices.Collect(maps.Keys(s.lost))))))

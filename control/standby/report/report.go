@@ -46,6 +46,8 @@ type Report struct {
 	Faults []string `json:"faults,omitempty"`
 	// KeyFails says that one of them would stop a failover, however good the copy is.
 	KeyFails bool `json:"key_fails,omitempty"`
+	// Refused says that the copy goes on without objects that a bucket refuses, so a failover would lose more than Time says.
+	Refused bool `json:"refused,omitempty"`
 
 	// LateKept says that the standby's bucket keeps what a failover has left behind there, or that it has yet to be compared.
 	LateKept bool `json:"late_kept"`

@@ -198,7 +198,7 @@ func (p *standbyPair) failOver() {
 			k.freeze(w.between(time.Second, time.Minute))
 		}
 	}
-	to.claim(old.incarnation+1, old.incarnation)
+	to.claim(old.incarnation+1, old.incarnation, true)
 	f := p.follower(to, old.incarnation)
 	err := f.Read(context.Background())
 	if err == nil {
@@ -301,7 +301,7 @@ func (p *standbyPair) beginLog(bucket int, incarnation uint32, s *state.State, i
 	b := p.buckets[bucket]
 	l := &pairLog{p: p, incarnation: incarnation, state: s, first: index, last: index, stored: index, times: map[uint64]int64{}}
 	l.copy.Place, p.log, p.active = b.direct().Journal(incarnation), l, bucket
-	if b.claim(incarnation, incarnation-1); s == nil {
+	if b.claim(incarnation, incarnation-1, false); s == nil {
 		l.state = p.w.control.firstState()
 	} else {
 		l.origin, l.times[index] = snapshot(s), s.Time()

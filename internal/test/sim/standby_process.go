@@ -177,12 +177,12 @@ func (immediate) Wait(_ context.Context, _ time.Duration, from ...<-chan struct{
 }
 
 // claim stores the claim of an incarnation that runs here, unless it is there.
-func (b *pairBucket) claim(incarnation, from uint32) {
+func (b *pairBucket) claim(incarnation, from uint32, crossed bool) {
 	key := segment.MetaKey(clusterName, fmt.Sprintf("%d/cluster", incarnation))
 	if incarnation == 1 {
 		key = segment.MetaKey(clusterName, "cluster")
 	}
-	raw, err := json.Marshal(map[string]any{"cluster_id": "sim-cluster", "cluster": clusterName, "incarnation": incarnation, "from": from})
+	raw, err := json.Marshal(map[string]any{"cluster_id": "sim-cluster", "cluster": clusterName, "incarnation": incarnation, "from": from, "crossed": crossed})
 	if body := [][]byte{raw}; err == nil {
 		err = b.meta.PutNew(context.Background(), key, body, objstore.Sum(body))
 	}

@@ -19,7 +19,7 @@ func TestHomeSaysWhatAFailoverWouldLose(t *testing.T) {
 	}{
 		{nil, nil, ""},
 		{&client.StandbyStatus{Bucket: "s3://us", Ready: true, LagMs: new(int64(0))}, nil, "✓ A failover to s3://us would lose nothing."},
-		{&client.StandbyStatus{Bucket: "s3://us"}, nil, "! A failover to s3://us is not known to work: no copy is reported."},
+		{&client.StandbyStatus{Bucket: "s3://us"}, nil, "! A failover to s3://us is not known to work: no whole, usable copy is reported."},
 		{
 			&client.StandbyStatus{Bucket: "s3://us", LagMs: new(int64(3000))}, []finding.Finding{finding.StandbyReach.Problem("denied").Of(finding.Group, "acme")},
 			"✗ A failover to s3://us would lose the last 3 s. The agents of acme may not follow.",

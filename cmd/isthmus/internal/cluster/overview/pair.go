@@ -20,7 +20,7 @@ func (r *Report) PairRemarks() []Remark {
 	x, to := Remark{Mark: MarkCaution}, place.Name(r.Pair.Bucket)
 	switch lag := r.Pair.LagMs; {
 	case lag == nil:
-		x.Text = fmt.Sprintf("A failover to %s is not known to work: no copy is reported.", to)
+		x.Text = fmt.Sprintf("A failover to %s is not known to work: no whole, usable copy is reported.", to)
 	case *lag == 0:
 		x.Text = fmt.Sprintf("A failover to %s would lose nothing.", to)
 	default:

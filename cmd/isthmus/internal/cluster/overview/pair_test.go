@@ -15,7 +15,7 @@ func TestAStandbyHasATickOnlyIfItIsReady(t *testing.T) {
 		"✓ A failover to s3://us would lose nothing.":                                         {Pair: &client.StandbyStatus{Ready: true, LagMs: new(int64(0))}},
 		"✓ A failover to s3://us would lose the last 1 s.":                                    {Pair: &client.StandbyStatus{Ready: true, LagMs: new(int64(1))}},
 		"! A failover to s3://us would lose the last 5 minutes.":                              {Pair: &client.StandbyStatus{LagMs: new(int64(300_000))}},
-		"! A failover to s3://us is not known to work: no copy is reported.":                  {Pair: &client.StandbyStatus{}},
+		"! A failover to s3://us is not known to work: no whole, usable copy is reported.":    {Pair: &client.StandbyStatus{}},
 		"✗ A failover to s3://us would lose the last 3 s. The agents of acme may not follow.": {Pair: &client.StandbyStatus{LagMs: new(int64(3000))}, reported: []finding.Finding{shut}},
 	} {
 		r.Pair.Bucket = "s3://us?region=us-east-1"

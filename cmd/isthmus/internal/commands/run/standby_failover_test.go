@@ -116,3 +116,11 @@ func TestOnlyAConfirmedFailoverGivesUpTheAuthority(t *testing.T) {
 		t.Error("a switch, which loses nothing, can lose the authority")
 	}
 }
+
+func TestWhatIsLeftBehindIsNotDropped(t *testing.T) {
+	m := &moving{to: "s3://acme-us", buckets: []string{"s3://acme-eu", "s3://acme-us"}}
+	m.drop, m.rest.LeaveBehind = true, []string{"acme"}
+	if err := m.settle(); err == nil || !strings.Contains(err.Error(), "would destroy records") {
+		t.Errorf("it ends with %v", err)
+	}
+}

@@ -125,6 +125,8 @@ func (m *moving) settle() error {
 		return fmt.Errorf("--to %s is not one of --buckets", m.to)
 	case m.BucketURL != "" && place.Of(m.BucketURL) != place.Of(m.to):
 		return fmt.Errorf("the options are for a node of bucket %s, not of %s: use those of the new bucket's node", m.BucketURL, m.to)
+	case m.drop && len(m.rest.LeaveBehind) > 0:
+		return errors.New("with --leave-behind, --drop-missing would destroy records that the old bucket still has: leave it out")
 	case m.SecretsKey == "":
 		return errors.New("name the cluster's key with --secrets-key, or its replica in the region of --to")
 	}
