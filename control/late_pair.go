@@ -3,11 +3,8 @@ package control
 import (
 	"bytes"
 	"cmp"
-	"math"
 	"slices"
-	"strings"
 
-	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/offsets"
@@ -104,27 +101,36 @@ func (s *State) Forks() (all []*controlpb.Fork) {
 type Late struct {
 	Topics  []*controlpb.LateTopic
 	Changes []*controlpb.UndoneChange // that may have taken access or records away
-	unknown bool
+	// Repeated has the audit numbers of further changes, which today's state has too.
+	Repeated []uint64
+	unknown  bool
 }
 
 // Settled reports whether the old incarnation's journal and objects are no longer needed.
 func (l Late) Settled() bool { return !l.unknown && len(l.Topics)+len(l.Changes) == 0 }
 
 // CompareLate compares the last state of an incarnation, whose journal must be closed, with a state after the failover from it. If today's
-// state knows of no such failover, nothing is settled.
-func CompareLate(old, today *State) Late {
+// state knows of no such failover, nothing is settled. archived are the events that the old state may have forgotten.
+func CompareLate(old, today *State, archived ...*controlpb.AuditEvent) Late {
 	incarnation := old.limits.Meta.Incarnation
 	for _, f := range today.Forks() {
 		if f.GetIncarnation() == incarnation {
-			return old.LateSince(f)
+			return old.LateSince(f, archived, (&repeats{old: old, today: today, fork: f}).has)
 		}
 	}
 	return Late{unknown: !today.LateDiscarded(incarnation)}
 }
 
 // LateSince is CompareLate for the old state. The fork comes from today's Forks.
-func (s *State) LateSince(f *controlpb.Fork) Late {
-	l, done := Late{Changes: s.changesAfter(f.GetLastAudit())}, map[string]*controlpb.Recovery{}
+func (s *State) LateSince(f *controlpb.Fork, archived []*controlpb.AuditEvent, repeated func(*controlpb.AuditEvent) bool) Late {
+	l, done := Late{}, map[string]*controlpb.Recovery{}
+	for _, e := range s.changesAfter(f.GetLastAudit(), archived) {
+		if repeated(e) {
+			l.Repeated = append(l.Repeated, e.GetNumber())
+		} else {
+			l.Changes = append(l.Changes, undoneBy(e))
+		}
+	}
 	for _, r := range f.GetRecoveries() {
 		done[string(r.GetOrigin().GetTopicId())] = r
 	}
@@ -216,26 +222,6 @@ func (s *State) IsLate(f *controlpb.Fork, at topic.Partition) func(offset, produ
 		wasOpen := func(t *controlpb.ForkTransaction) bool { return t.GetProducer() == producer && t.GetFirst() <= offset }
 		return !erased.Has(offset) && !uncommitted[producer].Has(offset) && (offset >= forked.GetEnd() || slices.ContainsFunc(forked.GetOpen(), wasOpen))
 	}
-}
-
-// changesAfter returns the changes after an audit event that may have taken access or records away, oldest first. Of a topic's trims it
-// returns only the last, because some clients trim all the time.
-func (s *State) changesAfter(number uint64) (changes []*controlpb.UndoneChange) {
-	trimmed := map[string]bool{}
-	for _, e := range slices.Backward(s.AuditEvents(number, math.MaxUint64, false, math.MaxInt)) {
-		trim := strings.HasPrefix(e.GetDetail(), access.TrimPrefix)
-		if !MayTakeAway(e) || (trim && trimmed[e.GetTopic()]) {
-			continue
-		}
-		trimmed[e.GetTopic()] = trimmed[e.GetTopic()] || trim
-		u := &controlpb.UndoneChange{Kind: "removal", Time: e.GetTime(), Change: e.GetDetail(), Share: e.GetShare()}
-		if e.GetKind() != access.AuditTopic && e.GetTopic() == "" {
-			u.Kind, u.Group = "access", e.GetGroup()
-		}
-		changes = append(changes, u)
-	}
-	slices.Reverse(changes)
-	return changes
 }
 
 func (s *State) trimLateOfForks(t *topicEntry, starts []*controlpb.LogStart) {

@@ -318,6 +318,48 @@ func TestAFailoverIsSettledOnlyWhenNothingIsLate(t *testing.T) {
 	old.equal([]any{CompareLate(old.State, today.State).Settled(), len(today.Forks())}, "[true 0]")
 }
 
+func TestUndoneChangesAreListedUntilTheyAreRepeated(t *testing.T) {
+	old := pairedBed(t)
+	old.ok(&controlpb.CreateTopicCommand{Name: "gone", Id: old.newID(), Share: "default", Partitions: 1})
+	today := old.failOver()
+	erase := func(b *mirrorBed, at ...int64) {
+		b.ok((&erasingBed{mirrorBed: b}).erasing("orders", &controlpb.ErasedPartition{End: 10, Offsets: offsets.Of(at...)}))
+	}
+	changes := []func(*mirrorBed){
+		func(b *mirrorBed) { erase(b, 5, 7) },
+		func(b *mirrorBed) { b.trimTo("orders", 3) },
+		func(b *mirrorBed) { b.ok(&controlpb.DeleteTopicCommand{Id: b.id("gone")}) },
+		func(b *mirrorBed) {
+			b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "acme-fetch"}}})
+		},
+	}
+	for _, change := range changes {
+		change(old)
+	}
+	_, archived := old.Unarchived(1000)
+	old.ok(&controlpb.AuditCommand{Archived: old.LastAuditEvent()})
+	erase(today, 5, 6) // somebody else
+	today.trimTo("orders", 2)
+	for i, verb := range []string{ErasePrefix, access.TrimPrefix, "delete topic gone", "remove grant acme-fetch"} {
+		late := CompareLate(old.State, today.State, archived...)
+		if len(late.Changes) != len(changes)-i || len(late.Repeated) != i || !strings.HasPrefix(late.Changes[0].GetChange(), verb) || late.Settled() {
+			t.Fatalf("want %q first: %+v", verb, late)
+		}
+		changes[i](today)
+	}
+	old.equal(CompareLate(old.State, today.State, archived...).Settled(), true)
+}
+
+func TestAFailoverMakesWorkersStoreTheOwnerMarkers(t *testing.T) {
+	old := pairedBed(t)
+	old.access.NoteTask("acme", true, old.Time())
+	today := old.failOver()
+	for _, name := range []string{"acme", "more"} {
+		sh, _ := today.access.Share(name)
+		today.equal([]bool{sh.Marked, sh.Swept == 0}, "[false true]")
+	}
+}
+
 func TestI10TheOldestFailoverIsForgotten(t *testing.T) {
 	b := pairedBed(t)
 	first := b.State

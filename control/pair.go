@@ -51,6 +51,16 @@ func (s *State) SwapBuckets(failover *controlpb.Failover) {
 		s.noteFork()
 	}
 	s.access.SwapBuckets(failover)
+	// A copy may lack the newest owner markers, without which nothing is deleted in either bucket. A sweep stores them.
+	var unmarked []string
+	for name := range s.EachShare {
+		if sh, _ := s.access.Share(name); failover != nil || !sh.Marked {
+			unmarked = append(unmarked, name)
+		}
+	}
+	for _, name := range unmarked {
+		s.access.NoteTask(name, false, 0)
+	}
 	s.moveTables(func(string) bool { return true })
 	for _, t := range s.tables.byNumber.Values() {
 		t = proto.CloneOf(t)
@@ -82,6 +92,11 @@ var givingVerbs = []string{
 	access.PairPrefix, "put share ", "put the role ", "put a join token ", "open the role ", "resume ", "restore ", "undo the revocation ",
 }
 
+// OnlyGives reports whether a failover can undo the change of access with an audit text without giving anybody more.
+func OnlyGives(text string) bool {
+	return slices.ContainsFunc(givingVerbs, func(verb string) bool { return strings.HasPrefix(text, verb) })
+}
+
 // TookAway reports whether somebody may have taken access or records away after an audit event, with a command that began at a state time.
 // A command that has changed nothing may repeat an earlier one, so then the earlier ones count.
 func (s *State) TookAway(identity string, after uint64, since int64, visited func(int)) bool {
@@ -90,12 +105,11 @@ func (s *State) TookAway(identity string, after uint64, since int64, visited fun
 	for before := s.LastAuditEvent() + 1; ; {
 		events := s.AuditEvents(after, before, true, page)
 		for _, e := range slices.Backward(events) {
-			gives := slices.ContainsFunc(givingVerbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
 			switch earlier := e.GetTime() < since; {
 			case earlier && changed && e.GetKind() == access.AuditChange: // counted events get their numbers late
 				return false
 			case e.GetIdentity() != identity || (earlier && changed):
-			case MayTakeAway(e) && !gives:
+			case MayTakeAway(e) && !OnlyGives(e.GetDetail()):
 				return true
 			case !earlier && access.IsArchived(e.GetKind()) && e.GetKind() != access.AuditLogin:
 				changed = true

@@ -151,7 +151,8 @@ func latest(a, b Claimed) (int, error) {
 	case a.ClusterID != b.ClusterID && a.ClusterID != "" && b.ClusterID != "":
 		return 0, fmt.Errorf("%w: the cluster in %s has id %s, and that in %s has id %s", ErrOtherCluster, a.name, a.ClusterID, b.name, b.ClusterID)
 	case max(a.Copied, b.Copied) > max(a.Begun, b.Begun), a.ClusterID == "" && b.Copy, b.ClusterID == "" && a.Copy:
-		return 0, fmt.Errorf("%w: check the URLs %s and %s. If the active bucket has lost the cluster, run isthmus standby failover", errNoOriginal, a.name, b.name)
+		return 0, fmt.Errorf("%w: check the URLs %s and %s. If the active bucket has lost the cluster, isthmus standby failover continues from the copy",
+			errNoOriginal, a.name, b.name)
 	case a.continues(b):
 		return 0, nil
 	case b.continues(a):

@@ -31,6 +31,9 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 		}
 	}
 	own, err := s.limitToOwner(ctx, rights, changes)
+	if err == nil {
+		err = s.checkResumes(ctx, changes)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -107,6 +110,7 @@ func (s *service) Walls(ctx context.Context, r *controlpb.WallsRequest) (answer 
 	}
 	s.read(func(st *control.State, visited func(int)) {
 		answer = st.DescribeAccessConfig()
+		answer.Suspension = s.withUndoneAccess(st, answer.GetSuspension())
 		describeEncryption(st, visited)
 	})
 	answer.Addresses, answer.Pin = s.addressesForOthers(), s.pinForOthers()

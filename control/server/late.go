@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/finding"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -93,6 +95,56 @@ func (s *service) lateWarnings(st *control.State, r access.Rights, visited func(
 		}
 	}
 	return few.All("topics may have late records", "isthmus recover")
+}
+
+// undoneAccess returns the changes of groups' access that the last failover is known to have undone, and that nobody has settled.
+func (s *service) undoneAccess(st *control.State) (undone []*controlpb.UndoneChange) {
+	t, p := s.term.Load(), st.Pair()
+	if t == nil || p.GetFailover() == nil || st.LateDiscarded(p.GetFailover().GetIncarnation()) {
+		return nil
+	}
+	for _, c := range cmp.Or(t.standby.of(p).report, &report.Report{}).LateChanges {
+		if c.Group != "" {
+			undone = append(undone, &controlpb.UndoneChange{Kind: "access", Time: c.Time, Change: c.Change, Group: c.Group})
+		}
+	}
+	return undone
+}
+
+// withUndoneAccess adds those changes to a suspension, whose own list is from before the old bucket has answered. It may be nil.
+func (s *service) withUndoneAccess(st *control.State, waits *controlpb.Suspension) *controlpb.Suspension {
+	if waits == nil {
+		return nil
+	}
+	more := slices.DeleteFunc(s.undoneAccess(st), func(u *controlpb.UndoneChange) bool {
+		return slices.ContainsFunc(waits.GetUndone(), func(x *controlpb.UndoneChange) bool {
+			return x.GetTime() == u.GetTime() && x.GetChange() == u.GetChange()
+		})
+	})
+	if len(more) > 0 {
+		waits = proto.CloneOf(waits)
+		waits.Undone = append(waits.Undone, more...)
+	}
+	return waits
+}
+
+// checkResumes refuses to let a group in while it would get back what a failover has undone.
+func (s *service) checkResumes(ctx context.Context, changes []*controlpb.WallChange) (refusal error) {
+	if !slices.ContainsFunc(changes, func(c *controlpb.WallChange) bool { return c.GetResumeGroup() != "" }) {
+		return nil
+	}
+	s.refreshStandby(ctx)
+	s.node.Peek(func(st *control.State) {
+		for _, u := range s.undoneAccess(st) {
+			resumes := func(c *controlpb.WallChange) bool { return c.GetResumeGroup() == u.GetGroup() }
+			if !control.OnlyGives(u.GetChange()) && slices.Contains(st.Suspension().GetGroups(), u.GetGroup()) && slices.ContainsFunc(changes, resumes) {
+				refusal = fmt.Errorf("%w: group %s stays suspended, because the failover has undone %q. Repeat that change, or see isthmus recover for how to do without it",
+					errInvalid, u.GetGroup(), u.GetChange())
+				return
+			}
+		}
+	})
+	return refusal
 }
 
 func (s *lateService) authorize(ctx context.Context) (access.Caller, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/finding"
@@ -25,6 +26,7 @@ const nodeSilence = 2 * time.Minute
 type standbyFacts struct {
 	standbyReading
 	pair      *controlpb.Pair
+	discarded bool // a person has given up what the last failover has left behind
 	applied   uint64
 	now       time.Duration // as service.now
 	stateTime int64         // the leader's
@@ -49,7 +51,7 @@ func (s *service) judgeStandby(st *control.State, visited func(int)) (*controlpb
 	}
 	x := standbyFacts{
 		standbyReading: t.standby.of(p), pair: p, applied: s.node.Applied(), now: s.now(), stateTime: s.node.Now(),
-		elected: st.ElectedAt(), servedUntil: st.ElectedAt() - st.Outage(),
+		elected: st.ElectedAt(), servedUntil: st.ElectedAt() - st.Outage(), discarded: st.LateDiscarded(p.GetFailover().GetIncarnation()),
 	}
 	all := append(x.copyFindings(), reachFindings(st, s.leases.reported(), visited)...)
 	if status.Copied = x.copied(p) > 0 && !x.report.KeyFails && !x.report.Refused; status.GetCopied() {
@@ -123,20 +125,21 @@ func (x *standbyFacts) copyFindings() (all []finding.Finding) {
 func (x *standbyFacts) lateFindings() []finding.Finding {
 	bucket, r := place.Name(x.pair.GetStandby().GetBucket()), x.report
 	switch {
-	case x.pair.GetFailover() == nil || (r != nil && !r.LateKept):
+	case x.pair.GetFailover() == nil || x.discarded || (r != nil && (!r.LateKept || r.LateSettled)):
 		return nil
 	case r == nil || len(r.LateTopics)+len(r.LateChanges) == 0:
 		return []finding.Finding{finding.StandbyLate.Warning("%s may have records that the failover has lost: isthmus standby run compares it once it answers", bucket)}
 	}
 	var changes, topics finding.Few
-	for _, change := range r.LateChanges {
-		changes.Add(finding.StandbyLate.Problem("the failover has undone a change of access, so check it and repeat it").Because(change).Run("", "recover"))
+	for _, c := range r.LateChanges {
+		f := finding.StandbyLate.Problem("the failover has undone a change that may have taken access or records away, so repeat it")
+		changes.Add(f.Because(base.FormatTime(c.Time)+" "+c.Change).Run("To see how to settle it", "recover"))
 	}
 	for _, t := range r.LateTopics {
 		f := finding.StandbyLate.Problem("topic %s has late records that only %s has: %d", t.Name, bucket, t.Records).Of(finding.Topic, t.Name)
 		topics.Add(f.Run("To append them", "recover %s", t.Name))
 	}
-	return append(changes.All("changes of access were undone", "isthmus recover"), topics.All("topics have late records", "isthmus recover")...)
+	return append(changes.All("changes were undone", "isthmus recover"), topics.All("topics have late records", "isthmus recover")...)
 }
 
 // reachFindings names the groups with running agents that can't use a second bucket, or haven't tried.

@@ -192,6 +192,16 @@ func TestWhatStatusSaysAboutTheCopy(t *testing.T) {
 	}
 }
 
+func TestStatusSaysNoMoreOfASettledFailover(t *testing.T) {
+	for _, discarded := range []bool{true, false} {
+		x := &standbyFacts{pair: &controlpb.Pair{Failover: &controlpb.Failover{}}, discarded: discarded}
+		x.report = &report.Report{LateKept: true, LateSettled: !discarded}
+		if found := x.lateFindings(); len(found) > 0 {
+			t.Errorf("%+v", found)
+		}
+	}
+}
+
 func TestAnOldReportIsOldForANewLeader(t *testing.T) {
 	wall := time.Unix(1e9, 0)
 	r := &report.Report{Number: 1, Written: wall.Add(-time.Minute)}

@@ -13,16 +13,20 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // restoreFromACopy replaces the node with one that was restored from a bucket that may be behind.
-func (b *testbed) restoreFromACopy() {
+func (b *testbed) restoreFromACopy(changes ...func(*raft.Restored)) {
 	b.t.Helper()
 	b.stop()
 	keys := AuthorityDir(b.config.Raft.Dir)
@@ -32,6 +36,9 @@ func (b *testbed) restoreFromACopy() {
 	}, nil)
 	must(b.t, err)
 	r.Origin.Copied = true
+	for _, change := range changes {
+		change(r)
+	}
 	must(b.t, r.Save(b.t.Context()))
 	must(b.t, os.Rename(keys, AuthorityDir(b.config.Raft.Dir)))
 	b.start()
@@ -52,6 +59,32 @@ func TestI22AnAgentWaitsUntilItsGroupIsResumed(t *testing.T) {
 	}
 	must(t, b.dial().ResumeGroup(t.Context(), "g-a"))
 	a.login(t, "a", "fetch")
+}
+
+func TestAGroupWithAnUndoneRevocationIsNotResumed(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	b.agent("a", "fetch")
+	must(t, b.dial().ChangePair(t.Context(), pairRequest()))
+	b.restoreFromACopy(func(r *raft.Restored) {
+		r.State.SwapBuckets(nil) // twice, so that it stays in its bucket
+		r.State.SwapBuckets(&controlpb.Failover{Incarnation: r.From})
+	})
+	c, id := b.dial(), b.node.Identity()
+	r := &report.Report{ClusterID: id.ClusterID, Incarnation: id.Incarnation, Rules: control.Rules, LateKept: true}
+	r.LateChanges = []report.LateChange{{Change: "revoke group g-a", Group: "g-a"}}
+	must(t, report.Write(t.Context(), b.deps.Store.(*memstore.Store), id.Cluster, r))
+	eventually.True(t, "the suspension shows the change", func() bool {
+		b.node.service.refreshStandby(t.Context())
+		config, err := c.AccessConfig(t.Context())
+		return err == nil && len(config.Suspension.GetUndone()) == 1
+	})
+	if err := c.ResumeGroup(t.Context(), "g-a"); err == nil || !strings.Contains(err.Error(), "revoke group g-a") {
+		t.Fatalf("resume ends with %v", err)
+	}
+	_, err := c.ChangeLate(t.Context(), &controlpb.ChangeLateRequest{DiscardFork: 1})
+	must(t, err, c.ResumeGroup(t.Context(), "g-a"))
 }
 
 // An agent empties its caches when it is refused. If it took the suspension for an outage, it would go on serving from them.

@@ -117,6 +117,9 @@ func (s *session) begin(ctx context.Context) (err error) {
 	if err := s.checkPair(s.state); err != nil {
 		return err
 	}
+	if err := s.checkOldBucket(ctx); err != nil {
+		return err
+	}
 	if err := s.to.MakeCopy(ctx, s.claimed, s.meta.ClusterID, s.meta.Incarnation); err != nil {
 		return err
 	}

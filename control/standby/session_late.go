@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/journal"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -21,16 +22,35 @@ const maxLate = 1000
 
 // late is what failovers have left behind in the second bucket. The session's lock guards it.
 type late struct {
-	unread []uint32         // the incarnations that failovers have ended, until their journals are read
-	old    []*control.State // the last states of those that this bucket has
-	known  bool             // nothing is unread, so all objects but the kept ones may be deleted
-	kept   map[string]bool  // the keys of the old states' segments; replaced, never changed
+	unread []uint32        // the incarnations that failovers have ended, until their journals are read
+	old    []oldState      // the last states of those that this bucket has
+	known  bool            // nothing is unread, so all objects but the kept ones may be deleted
+	kept   map[string]bool // the keys of the old states' segments; replaced, never changed
 
 	compared time.Duration // when the next comparison is due
+	audit    uint64        // today's last event at the last one
 	topics   []report.LateTopic
-	changes  []string
+	changes  []report.LateChange
+	repeated []uint64
 	settled  uint64 // not 0: the old states are no longer needed from this index on
 	cleared  bool   // the journals of earlier incarnations are deleted
+}
+
+// oldState is the last state of an incarnation, and the changes after its fork that it has archived.
+type oldState struct {
+	*control.State
+	archived []*controlpb.AuditEvent
+}
+
+// checkOldBucket refuses a second bucket that lacks what the last failover has left there, until a person gives that up.
+func (s *session) checkOldBucket(ctx context.Context) error {
+	for _, f := range s.state.Forks() {
+		if f.GetIncarnation() == s.state.Pair().GetFailover().GetIncarnation() && place.Of(f.GetBucket().GetBucket()) == place.Of(s.to.url) {
+			_, err := s.to.CheckOld(ctx, s.claimed, f.GetIncarnation())
+			return err
+		}
+	}
+	return nil
 }
 
 // note finds the incarnations that may have late records.
@@ -46,31 +66,27 @@ func (l *late) note(st *control.State) {
 // keeps reports whether the second bucket has, or may have, what only an old incarnation knows.
 func (l *late) keeps() bool { return len(l.unread) > 0 || len(l.old) > 0 }
 
-// compare finds what is still late in today's state.
+// compare finds what is still late in today's state. A new audit event may be of a repeated change, whose author looks at status next.
 func (l *late) compare(today *control.State, index uint64, now time.Duration) {
-	if !l.known || len(l.old) == 0 || l.settled != 0 || now < l.compared {
+	if !l.known || len(l.old) == 0 || l.settled != 0 || (now < l.compared && l.audit == today.LastAuditEvent()) {
 		return
 	}
-	l.compared, l.topics, l.changes = now+report.Interval/2, nil, nil
+	l.compared, l.audit, l.topics, l.changes, l.repeated = now+report.Interval/2, today.LastAuditEvent(), nil, nil, nil
 	settled := true
 	for _, old := range l.old {
-		found := control.CompareLate(old, today)
+		found := control.CompareLate(old.State, today, old.archived...)
 		settled = settled && found.Settled()
 		for _, t := range found.Topics[:min(len(found.Topics), maxLate)] {
 			l.topics = append(l.topics, report.LateTopic{Name: t.GetName(), Records: t.GetRecords()})
 		}
 		for _, c := range found.Changes[:min(len(found.Changes), maxLate)] {
-			l.changes = append(l.changes, shorten(base.FormatTime(c.GetTime())+" "+c.GetChange()))
+			l.changes = append(l.changes, report.LateChange{Time: c.GetTime(), Change: shorten(c.GetChange()), Group: c.GetGroup()})
 		}
+		l.repeated = append(l.repeated, found.Repeated[:min(len(found.Repeated), 10*maxLate)]...)
 	}
 	if settled {
 		l.settled = index
 	}
-}
-
-// settledKey is the key of the object which says that an incarnation's journal was deleted on purpose.
-func (s *session) settledKey(incarnation uint32) string {
-	return segment.MetaKey(s.Cluster, fmt.Sprintf("standby/settled-%d", incarnation))
 }
 
 // settle reads the journals that failovers have left behind. Once their late records are settled, and the copy has that, it deletes the
@@ -91,7 +107,7 @@ func (s *session) settle(ctx context.Context) error {
 		}
 	}
 	for _, old := range l.old {
-		if err := put(ctx, s.to.store, s.settledKey(old.Meta().Incarnation), []byte("settled\n")); err != nil {
+		if err := report.Settled(s.Cluster, old.Meta().Incarnation).Put(ctx, s.to.store); err != nil {
 			return fmt.Errorf("note in %s that the late records are settled: %w", s.to.Name, err)
 		}
 	}
@@ -118,7 +134,7 @@ func (s *session) readOld(ctx context.Context, incarnations []uint32) error {
 			return err
 		}
 		if old != nil {
-			l.old = append(l.old, old)
+			l.old = append(l.old, *old)
 			old.EachSegment(func(o segment.Object, _ uint32) bool { l.kept[segment.Key(s.Cluster, o)] = true; return true })
 		}
 	}
@@ -127,19 +143,29 @@ func (s *session) readOld(ctx context.Context, incarnations []uint32) error {
 }
 
 // readLast returns the last state of an earlier incarnation, or nil if the second bucket has no late records of it.
-func (s *session) readLast(ctx context.Context, incarnation uint32) (*control.State, error) {
-	if _, err := s.to.store.Head(ctx, s.settledKey(incarnation)); !errors.Is(err, objstore.ErrNotFound) {
+func (s *session) readLast(ctx context.Context, incarnation uint32) (*oldState, error) {
+	if _, settled, err := report.Settled(s.Cluster, incarnation).Find(ctx, s.to.store); settled || err != nil {
 		return nil, err
 	}
-	discarded := false
-	if err := s.ask(ctx, func(st *control.State) { discarded = st.LateDiscarded(incarnation) }); err != nil || discarded {
+	discarded, lastAudit := false, uint64(0)
+	if err := s.ask(ctx, func(st *control.State) {
+		discarded = st.LateDiscarded(incarnation)
+		for _, f := range st.Forks() {
+			if f.GetIncarnation() == incarnation {
+				lastAudit = f.GetLastAudit()
+			}
+		}
+	}); err != nil || discarded {
 		return nil, err
 	}
 	f := &raft.Follower{Bucket: s.to.Bucket, ClusterID: s.meta.ClusterID, Incarnation: incarnation}
 	err := f.Read(ctx)
 	switch absent := errors.Is(err, raft.ErrNotBegun) || (err == nil && f.Index() == 0); {
 	case err == nil && f.Closed() && !absent:
-		return f.State(), nil
+		old := &oldState{State: f.State()}
+		if old.archived, err = f.ArchivedChanges(ctx, lastAudit); err == nil {
+			return old, nil
+		}
 	case incarnation != s.claimed.Begun && (absent || err == nil): // it has run at the other bucket
 		return nil, nil
 	case absent || err == nil:

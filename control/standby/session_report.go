@@ -66,6 +66,7 @@ func (s *session) describe() *report.Report {
 	r := &report.Report{
 		ClusterID: s.meta.ClusterID, Incarnation: s.meta.Incarnation, Standby: s.named, Index: at.index, Time: at.time, Audit: at.audit,
 		Rules: control.Rules, NodeWaited: s.nodeWaited, LateKept: s.late.keeps(), LateTopics: s.late.topics, LateChanges: s.late.changes,
+		LateRepeated: s.late.repeated, LateSettled: s.late.settled != 0,
 	}
 	if !r.LateKept {
 		r.DeletedUntil = s.deletedUntil

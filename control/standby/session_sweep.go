@@ -9,7 +9,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -20,9 +19,13 @@ import (
 // sweeper returns a function that sweeps when that is due, and looks after what earlier incarnations have left.
 func (s *session) sweeper() func(context.Context) error {
 	due, pause := s.Sched.Now(), step
+	var failed error // of the last sweep, which is repeated at due
 	return func(ctx context.Context) error {
 		if err := s.settle(ctx); err != nil {
 			return err
+		}
+		if failed != nil && s.Sched.Now() < due {
+			return failed
 		}
 		var number uint64
 		var needed, may bool
@@ -32,7 +35,7 @@ func (s *session) sweeper() func(context.Context) error {
 		if !may || (!needed && s.Sched.Now() < due) {
 			return nil
 		}
-		var failed error
+		failed = nil
 		for _, r := range s.allRoutes() {
 			if err := s.sweep(ctx, r); err != nil && !r.removed.Load() {
 				failed = fmt.Errorf("sweep the copy of share %s: %w", r.share, err)
@@ -43,9 +46,8 @@ func (s *session) sweeper() func(context.Context) error {
 		}
 		s.locked(func() { s.searched = cmp.Or(s.searched, s.read.index) })
 		if failed != nil {
-			s.noteFault("sweeps", failed)
 			pause = min(2*pause, s.Limits.Check) // lists cost money
-			sched.Sleep(ctx, s.Sched, pause)
+			due = s.Sched.Now() + pause
 			return failed
 		}
 		s.locked(func() {
@@ -95,7 +97,7 @@ func (s *session) queueUnknown(d deletion, listed map[segment.Object]bool, unkno
 		unknown = append(unknown, segment.Key(s.Cluster, o))
 	}
 	if slices.Sort(unknown); len(unknown) > 0 && !d.route.marked.Load() {
-		return fmt.Errorf("it has %d unknown objects, and no owner marker yet: start an agent with the role jobs", len(unknown))
+		return fmt.Errorf("it has %d unknown objects, and no owner marker yet: they stay until an agent with the role jobs has stored it", len(unknown))
 	}
 	s.locked(func() {
 		index := s.read.index

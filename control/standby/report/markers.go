@@ -26,6 +26,11 @@ func FirstCopy(cluster string, since int64) Marker {
 // then, because they may not. So its time says when a node was last there.
 func NodeWaits(cluster string) Marker { return Marker(segment.MetaKey(cluster, "standby/node-waits")) }
 
+// Settled is in the standby's bucket. It says that the journal which a failover has left there was deleted on purpose.
+func Settled(cluster string, incarnation uint32) Marker {
+	return Marker(segment.MetaKey(cluster, fmt.Sprintf("standby/settled-%d", incarnation)))
+}
+
 // Put stores the marker, unless it is there.
 func (m Marker) Put(ctx context.Context, store objstore.Putter) error {
 	body := [][]byte{[]byte("\n")}
@@ -41,7 +46,7 @@ func (m Marker) Find(ctx context.Context, store hidden.Store) (since time.Time, 
 	if err != nil {
 		return time.Time{}, false, fmt.Errorf("look for %s: %w", m, err)
 	}
-	if len(page) == 0 {
+	if len(page) == 0 || page[0].Key != string(m) {
 		return time.Time{}, false, nil
 	}
 	return page[0].Modified, true, nil

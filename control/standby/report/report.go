@@ -51,9 +51,13 @@ type Report struct {
 
 	// LateKept says that the standby's bucket keeps what a failover has left behind there, or that it has yet to be compared.
 	LateKept bool `json:"late_kept"`
-	// LateTopics have records that only the old incarnation has, and LateChanges are its changes of access that the failover has undone.
-	LateTopics  []LateTopic `json:"late_topics,omitempty"`
-	LateChanges []string    `json:"late_changes,omitempty"`
+	// LateSettled says that nothing of it is needed, so it is about to be deleted.
+	LateSettled bool `json:"late_settled,omitempty"`
+	// LateTopics have records that only the old incarnation has, and LateChanges are its changes that the failover has undone.
+	LateTopics  []LateTopic  `json:"late_topics,omitempty"`
+	LateChanges []LateChange `json:"late_changes,omitempty"`
+	// LateRepeated has the old audit's numbers of further changes, which the cluster has got again.
+	LateRepeated []uint64 `json:"late_repeated,omitempty"`
 
 	// Read sets the following. Number rises with each report of an incarnation, and Written is by the bucket's clock.
 	Number  uint64    `json:"-"`
@@ -64,6 +68,13 @@ type Report struct {
 type LateTopic struct {
 	Name    string `json:"name"`
 	Records int64  `json:"records"`
+}
+
+// LateChange is a change that may have taken access or records away.
+type LateChange struct {
+	Time   int64  `json:"time"`
+	Change string `json:"change"`
+	Group  string `json:"group,omitempty"` // whose access it has changed
 }
 
 const (

@@ -87,8 +87,9 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 		return chosen, err
 	}
 	err = checkOptions(name, path, options)
+	lends := options["brokers"] == nil && options["tls-ca"] != nil && lacksAuthority(flags, file)
 	if another {
-		if options["brokers"] != nil || options["tls-ca"] == nil {
+		if !lends {
 			return chosen, nil
 		}
 		return chosenContext{name, path, contexts.Options{"tls-ca": options["tls-ca"]}}, err
@@ -96,7 +97,7 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 	if f := flags.Lookup("brokers"); isGiven(f, file) && f.Annotations[AnyCluster] != nil {
 		options = maps.Clone(options)
 		maps.DeleteFunc(options, func(option string, _ contexts.Values) bool {
-			return strings.HasPrefix(option, "tls") || strings.HasPrefix(option, "sasl")
+			return (strings.HasPrefix(option, "tls") || strings.HasPrefix(option, "sasl")) && (option != "tls-ca" || !lends)
 		})
 	}
 	return chosenContext{name, path, options}, err

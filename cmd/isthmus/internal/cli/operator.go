@@ -150,16 +150,21 @@ func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx 
 			}
 			if why, lacks := c.LacksLeader(); lacks && errors.Is(err, context.DeadlineExceeded) {
 				return fmt.Errorf("the control plane has had no leader for %v, so nothing can be produced: %s (start the control nodes that are stopped; "+
-					"isthmus health --http ADDR asks one what it waits for; if most of them are lost, see docs/operate/recovery.md#lost-quorum)%.0w", *timeout, why, err)
+					"isthmus health --http ADDR asks one what it waits for; %s)%.0w", *timeout, why, withoutLeader, err)
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
-				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operate/recovery.md#lost-quorum)", err, strings.Join(login.Addresses, ", "), *timeout)
+				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; %s)",
+					err, strings.Join(login.Addresses, ", "), *timeout, withoutLeader)
 			}
 			return err
 		})(cmd, nil)
 	}
 	return cmd
 }
+
+// withoutLeader names the causes for which starting the control nodes doesn't help.
+const withoutLeader = "if isthmus standby switch or failover was interrupted, run it again; " +
+	"if most control nodes are lost, see docs/operate/recovery.md#lost-quorum"
 
 // Locally adds --output to a command that needs no control plane.
 func Locally(cmd *cobra.Command, work func(o *Operator, args []string) error) *cobra.Command {

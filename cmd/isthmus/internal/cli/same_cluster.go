@@ -44,6 +44,11 @@ func CheckBrokers(cmd *cobra.Command, at brokers.Config) error {
 	if err == nil || named {
 		return err
 	}
+	return NeedBrokers(where, err)
+}
+
+// NeedBrokers explains an error of the default brokers. where is from ClusterOf.
+func NeedBrokers(where string, err error) error {
 	return fmt.Errorf("no brokers are named for the cluster%s, and the default won't do: %w\n"+
 		"Name its agents with --brokers, or keep them with isthmus context alter NAME --brokers HOST:PORT (isthmus session list shows them)", where, err)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cluster/shares"
@@ -13,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/standby/report"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/place"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -32,23 +34,25 @@ type old struct {
 // process has found nothing late there, and has deleted the journal.
 func readOld(ctx context.Context, pair *controlpb.Pair, today *controlpb.ListLateResponse, fork *controlpb.Fork) (_ *old, err error) {
 	last := fork.GetIncarnation() == pair.GetFailover().GetIncarnation()
-	var unreported error // it matters only if the journal can't be read either
-	if last {
-		var settled bool
-		if settled, unreported = isSettled(ctx, pair, today); settled {
-			return nil, nil
-		}
+	reported, unreported := lastReport(ctx, pair, today) // the error matters only if the journal can't be read either
+	if last && reported != nil && !reported.LateKept {
+		return nil, nil
 	}
 	store, err := openPlace(ctx, fork.GetBucket())
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	bucket := raft.Bucket{Store: store, Name: "the old bucket", Cluster: today.GetCluster(), Sched: sched.Machine()}
-	if !last { // the report is about another failover
-		if have, err := bucket.Journal(fork.GetIncarnation()).Contents(ctx); err != nil || !have.Usable() {
-			return nil, err
-		}
+	bucket := raft.Bucket{Store: store, Name: place.Name(fork.GetBucket().GetBucket()), Cluster: today.GetCluster(), Sched: sched.Machine()}
+	claims, err := bucket.Claims(ctx)
+	if err != nil {
+		return nil, errors.Join(err, unreported)
+	}
+	switch settled, err := bucket.CheckOld(ctx, claims, fork.GetIncarnation()); {
+	case settled, !last && errors.Is(err, raft.ErrOldGone): // a later failover or switch has given it up
+		return nil, nil
+	case err != nil:
+		return nil, err
 	}
 	f := &raft.Follower{Bucket: bucket, ClusterID: today.GetClusterId(), Incarnation: fork.GetIncarnation()}
 	if err := f.Read(ctx); err != nil {
@@ -57,22 +61,29 @@ func readOld(ctx context.Context, pair *controlpb.Pair, today *controlpb.ListLat
 	if !f.Closed() { // a transaction that is open there could still commit
 		return nil, errors.New("the old cluster isn't stopped yet. isthmus standby run does that once it reaches both buckets")
 	}
-	return &old{Late: f.State().LateSince(fork), fork: fork, state: f.State()}, nil
+	archived, err := f.ArchivedChanges(ctx, fork.GetLastAudit())
+	if err != nil {
+		return nil, err
+	}
+	// Only the copying process has both states.
+	repeated := func(e *controlpb.AuditEvent) bool {
+		return reported != nil && slices.Contains(reported.LateRepeated, e.GetNumber())
+	}
+	return &old{Late: f.State().LateSince(fork, archived, repeated), fork: fork, state: f.State()}, nil
 }
 
 func openPlace(ctx context.Context, at *controlpb.BucketPlace) (objstore.Store, error) {
 	return shares.OpenStore(ctx, client.Share{Bucket: at.GetBucket(), Region: at.GetRegion(), Account: at.GetAccount(), KMSKey: at.GetKmsKey()})
 }
 
-// isSettled reports whether the copying process has said that it keeps nothing of an old incarnation.
-func isSettled(ctx context.Context, pair *controlpb.Pair, today *controlpb.ListLateResponse) (_ bool, err error) {
+// lastReport returns what the copying process has last said, or nil.
+func lastReport(ctx context.Context, pair *controlpb.Pair, today *controlpb.ListLateResponse) (_ *report.Report, err error) {
 	store, err := openPlace(ctx, pair.GetActive())
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	last, err := report.Read(ctx, store, today.GetCluster(), today.GetIncarnation())
-	return last != nil && !last.LateKept, err
+	return report.Read(ctx, store, today.GetCluster(), today.GetIncarnation())
 }
 
 func (o *old) open(ctx context.Context, r *Run) error {

@@ -40,7 +40,7 @@ func newRecover() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "recover [TOPIC]...", Short: "List or append the records that only the old cluster has after a failover", Args: cobra.ArbitraryArgs,
 		Long: `Without a topic, recover lists late records: those that only the old cluster has after a failover or a promotion. For a pair of
-buckets it also lists the changes of access that the failover has undone. It needs admin.
+buckets it also lists the changes of access, erasures and deletions that the failover has undone, until you repeat them. It needs admin.
 
 With topics, it appends their late records at new offsets, through the agents at --brokers. A * in a name matches anything. It creates
 missing topics, partitions and schemas. You can repeat it after any failure: no record is appended twice.
@@ -50,11 +50,12 @@ Discard the output of a stream processor that has read its input again, or it is
 
 The old bucket of a pair is read with your own credentials, which need the recovery role. Kafka is read with the agents' source file.
 
---discard gives up the late records of the topics. Without topics, it gives up all that are left, and ends the report of undone changes.`,
+--discard gives up the late records of the topics. Without topics, it gives up all that are left, and settles the undone changes as they are.`,
 		Example: "  isthmus recover\n  isthmus recover orders\n  isthmus recover '*' --source eu=eu.yaml\n  isthmus recover totals --discard",
 	}
 	f := cmd.Flags()
 	addBrokersFlags(f, &r.brokers)
+	f.Lookup("brokers").Annotations = map[string][]string{cli.AnyCluster: {}} // checkAppendable compares the clusters
 	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
 		f.StringSliceVar(&r.sources, "source", nil, "NAME=FILE, as for the agents that watch Kafka; can be repeated")
 		f.BoolVar(&r.discard, "discard", false, "give the records up")
@@ -123,6 +124,9 @@ func (r *recovering) list() error {
 		if heading = ""; r.found.Unknown == nil {
 			rows = [][]any{{"no late records"}}
 		}
+		if r.found.Unknown == nil && len(changes) > 0 {
+			rows = [][]any{{"no late records, but the failover isn't settled: it has undone " + words.CountOf(int64(len(changes)), "change")}}
+		}
 	}
 	data := map[string]any{"topics": topics, "changes": changes, "complete": r.found.Unknown == nil}
 	if err := r.Print(data, heading, rows); err != nil || r.JSON {
@@ -143,7 +147,8 @@ func (r *recovering) printChanges() error {
 		return nil
 	}
 	if !r.discard {
-		defer r.Note("make these changes again. When no records are left that you need, run: isthmus recover --discard")
+		defer r.Note("make these changes again. isthmus standby run notices most of them within seconds, and they leave this list. " +
+			"To settle the others as they are, once no late records are left that you need: isthmus recover --discard")
 	}
 	return r.Print(nil, "\nTIME\tUNDONE BY THE FAILOVER", rows)
 }
@@ -180,37 +185,50 @@ func describeLate(all []*controlpb.LateTopic) string {
 	return "up to " + words.CountOf(records, "late record") + " of " + words.Some(slices.Compact(names))
 }
 
-func (r *recovering) confirmDiscard(what string) error {
-	if err := r.NeedYes("discarded records can't be recovered"); err != nil {
+func (r *recovering) confirm(risk, question string) error {
+	if err := r.NeedYes(risk); err != nil {
 		return err
 	}
-	return r.ConfirmOnTerminal(*r.yes, "Give up "+what)
+	return r.ConfirmOnTerminal(*r.yes, question)
 }
+
+const discardIsFinal = "discarded records can't be recovered"
 
 func (r *recovering) discardTopics(chosen []*controlpb.LateTopic) error {
 	if len(chosen) > 0 {
-		if err := r.confirmDiscard(describeLate(chosen)); err != nil {
+		if err := r.confirm(discardIsFinal, "Give up "+describeLate(chosen)); err != nil {
 			return err
 		}
 	}
 	return r.giveUp(chosen, nil)
 }
 
+// discardQuestion says what it means to give up all that was found. Both results are empty if that is nothing.
+func discardQuestion(f *recovery.Found) (risk, question string) {
+	changes := words.CountOf(int64(len(f.Changes)), "undone change")
+	switch {
+	case f.Unknown != nil:
+		return discardIsFinal, "Give up what only the old cluster has, without knowing all of it"
+	case len(f.Topics) > 0 && len(f.Changes) > 0:
+		return discardIsFinal, "Give up " + describeLate(f.Topics) + ", and stop reporting " + changes
+	case len(f.Topics) > 0:
+		return discardIsFinal, "Give up " + describeLate(f.Topics)
+	case len(f.Changes) > 0:
+		return "no record is lost, but the changes that you haven't repeated stay undone", "No record is lost. Stop reporting " + changes
+	}
+	return "", ""
+}
+
 // discardAll needs no old bucket, which may be lost for good.
 func (r *recovering) discardAll() error {
-	what := "what only the old cluster has"
-	switch {
-	case r.found.Unknown != nil:
+	if r.found.Unknown != nil {
 		r.Note("%v", r.found.Unknown)
-		what += ", without knowing all of it"
-	case len(r.found.Topics) > 0:
-		what = describeLate(r.found.Topics)
 	}
 	if err := r.printChanges(); err != nil {
 		return err
 	}
-	if r.found.Unknown != nil || len(r.found.Topics)+len(r.found.Changes) > 0 {
-		if err := r.confirmDiscard(what); err != nil {
+	if risk, question := discardQuestion(&r.found); question != "" {
+		if err := r.confirm(risk, question); err != nil {
 			return err
 		}
 	}
@@ -253,6 +271,9 @@ func (r *recovering) checkAppendable(chosen []*controlpb.LateTopic, files map[st
 	id, err := brokers.ClusterID(r.Life, r.brokers)
 	if err == nil && id != r.found.ClusterID {
 		err = errors.New("nothing was appended: the brokers belong to another cluster than the control plane: name this cluster's agents with --brokers")
+	}
+	if err != nil && !r.Flags().Changed("brokers") {
+		return cli.NeedBrokers(cli.ClusterOf(r.Flags()), err)
 	}
 	return err
 }

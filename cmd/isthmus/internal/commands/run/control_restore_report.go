@@ -70,7 +70,7 @@ func (p *restoreReport) noteLosses(restored *raft.Restored) {
 	p.Aborted = open
 	p.Undone = append(p.Undone, undoneOf(restored.State.Undoes(restored.Origin.Later), all)...)
 	p.later = len(restored.Origin.Later) > 0
-	p.NotSeen = append(p.NotSeen, "revocations, narrower filters, trims and tombstones after the time of the state are undone. "+
+	p.NotSeen = append(p.NotSeen, "revocations, narrower filters, erasures, deletions of topics, trims and tombstones after the time of the state are undone. "+
 		"restore sees no tombstones, and only the changes that the audit's archive in this bucket has: repeat them all before you resume a group")
 }
 

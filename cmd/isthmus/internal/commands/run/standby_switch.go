@@ -246,7 +246,8 @@ func whyNotReady(last *report.Report, read *raft.Restored) error {
 	case last == nil || last.Index == 0 || place.Of(last.Standby) != place.Of(second):
 		return fmt.Errorf("%s has no whole copy yet: start isthmus standby run, and wait until isthmus status shows no problem", place.Name(second))
 	case mayKeepLate(last, read):
-		return fmt.Errorf("%s may have late records of the last failover, and a switch would delete them: settle them with isthmus recover", place.Name(second))
+		return fmt.Errorf("%s may have late records or undone changes of the last failover, and a switch would delete them: "+
+			"isthmus recover lists them, and says how to settle them", place.Name(second))
 	}
 	if behind := read.Taken.Sub(time.UnixMilli(last.Time)); last.Index < read.Index && behind > maxSwitchLag {
 		return fmt.Errorf("the copy in %s is %s behind: check isthmus standby run, and isthmus status", place.Name(second), behind.Round(time.Second))
