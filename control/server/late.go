@@ -138,8 +138,8 @@ func (s *service) checkResumes(ctx context.Context, changes []*controlpb.WallCha
 		for _, u := range s.undoneAccess(st) {
 			resumes := func(c *controlpb.WallChange) bool { return c.GetResumeGroup() == u.GetGroup() }
 			if !control.OnlyGives(u.GetChange()) && slices.Contains(st.Suspension().GetGroups(), u.GetGroup()) && slices.ContainsFunc(changes, resumes) {
-				refusal = fmt.Errorf("%w: group %s stays suspended, because the failover has undone %q. Repeat that change, or see isthmus recover for how to do without it",
-					errInvalid, u.GetGroup(), u.GetChange())
+				refusal = fmt.Errorf("%w: group %s stays suspended, because the failover has undone %q. "+
+					"Repeat that change, or see isthmus recover for how to do without it", errInvalid, u.GetGroup(), u.GetChange())
 				return
 			}
 		}
