@@ -2,6 +2,7 @@ package standin
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
@@ -22,10 +23,10 @@ const maxPlaintext = 4096 // bytes that KMS encrypts
 func (a *stsRequest) useKey(rw http.ResponseWriter, action string, r kmsRequest) *fault {
 	named, sealed, _ := bytes.Cut(r.CiphertextBlob, []byte(" "))
 	switch {
-	case action == "Decrypt" && r.KeyID != "" && r.KeyID != string(named):
+	case action == "Decrypt" && r.KeyID != "" && materialOf(r.KeyID) != materialOf(string(named)):
 		return faultf(http.StatusBadRequest, "IncorrectKeyException", "The key ID in the request does not identify the key of the ciphertext.")
 	case action == "Decrypt":
-		r.KeyID = string(named)
+		r.KeyID = cmp.Or(r.KeyID, string(named))
 	case action == "GenerateDataKey" && r.KeySpec == "AES_256":
 		r.Plaintext = make([]byte, 32)
 		_, _ = rand.Read(r.Plaintext) // never fails
@@ -35,7 +36,7 @@ func (a *stsRequest) useKey(rw http.ResponseWriter, action string, r kmsRequest)
 	if f := a.mayUseKey("kms:"+action, r); f != nil {
 		return f
 	}
-	bound := fmt.Appendf(nil, "%s %q", r.KeyID, r.EncryptionContext) // fmt sorts a map
+	bound := fmt.Appendf(nil, "%s %q", materialOf(r.KeyID), r.EncryptionContext) // fmt sorts a map
 	answer := map[string]any{"KeyId": r.KeyID}
 	if action == "Decrypt" {
 		var err error
@@ -50,6 +51,15 @@ func (a *stsRequest) useKey(rw http.ResponseWriter, action string, r kmsRequest)
 	}
 	respondJSON(rw, http.StatusOK, answer)
 	return nil
+}
+
+// materialOf names the secret behind a key. The replicas of a multi-Region key share it, so theirs has no region.
+func materialOf(arn string) string {
+	parts := strings.Split(arn, ":")
+	if len(parts) == 6 && strings.HasPrefix(parts[5], "key/mrk-") {
+		parts[3] = ""
+	}
+	return strings.Join(parts, ":")
 }
 
 // mayUseKey decides a request to KMS itself. The key's policy must allow it. The identity's must too, unless the key's names the identity.

@@ -102,6 +102,29 @@ func TestDataKeys(t *testing.T) {
 	}
 }
 
+func TestOnlyAReplicaDecryptsInAnotherRegion(t *testing.T) {
+	w := newFixture(t)
+	client := kms.NewFromConfig(w.config(w.user(data, "node", document(t, allowAll))))
+	key := func(region, id string) *string {
+		arn := "arn:aws:kms:" + region + ":" + data + ":key/" + id
+		w.SetKeyPolicy(arn, document(t, `{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::`+data+`:root"},"Action":"kms:*","Resource":"*"}`))
+		return &arn
+	}
+	for ids, replicas := range map[[2]string]bool{{"mrk-1", "mrk-1"}: true, {"mrk-1", "mrk-2"}: false, {"1", "1"}: false} {
+		sealed, err := client.Encrypt(t.Context(), &kms.EncryptInput{KeyId: key("us-east-1", ids[0]), Plaintext: []byte("secret")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		request := &kms.DecryptInput{KeyId: key("eu-west-1", ids[1]), CiphertextBlob: sealed.CiphertextBlob}
+		got, err := client.Decrypt(t.Context(), request, func(o *kms.Options) { o.Region = "eu-west-1" })
+		if !replicas {
+			mustCode(t, err, "IncorrectKeyException")
+		} else if err != nil || string(got.Plaintext) != "secret" {
+			t.Errorf("the replica decrypts %v: %v", got, err)
+		}
+	}
+}
+
 func TestRoleOfATask(t *testing.T) {
 	w := newFixture(t)
 	allows := func(action string) policy.Document {

@@ -41,6 +41,13 @@ func (a *account) connect(ctx context.Context, region string) (err error) {
 	return nil
 }
 
+// in returns the account with another region for its calls.
+func (a *account) in(region string) *account {
+	there := *a
+	there.config.Region = region
+	return &there
+}
+
 func (a *account) arn(resource string) string {
 	return "arn:" + a.partition + ":iam::" + a.id + ":" + resource
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -43,9 +44,12 @@ type story struct {
 	sides   map[string]*side
 	invited partnersSide
 	guest   guest
+	pair    pair
 	secrets []string
 	state   string
 	stays   bool // not everything was destroyed
+
+	hasRecoveryRole bool
 
 	gameServer, flink string // the tasks that run through the deployments
 
@@ -59,6 +63,7 @@ func (s *story) addFlags(f *flag.FlagSet) {
 	f.StringVar(&s.partner.profile, "partner", "", "story terraform: AWS profile of the invited partner; default: that of analytics")
 	f.BoolVar(&s.existing, "existing", false, "story terraform: first create VPCs with other workloads, and use these")
 	f.StringVar(&s.analyticsRegion, "analytics-region", "", "story terraform: region of analytics; default: that of production")
+	f.StringVar(&s.pair.region, "standby-region", "", "story terraform: add a standby in this region, and switch there and back")
 	f.StringVar(&s.ami, "ami", "", "story terraform: run the control nodes on EC2, with this image")
 	f.BoolVar(&s.docker, "docker", false, "story terraform: build examples/game-studio with Docker, and run its server and Flink; default: isthmus writes and reads")
 	f.StringVar(&s.tlsCert, "tls-cert", "", "story terraform: file with a publicly trusted certificate for kafka.DOMAIN and *.kafka.DOMAIN; default: no TLS and no guest")
@@ -80,7 +85,8 @@ Go on? Type yes: `
 // The names of roles, after isthmus-. Terraform creates the first, and the manual's commands the others.
 const (
 	terraformRoles = "main-control main-node story-start agent-prod agent-analytics agent-maintenance agent-mirror agent-prod-clients agent-analytics-clients " +
-		"agent-partner agent-acme agent-story story-recovery main-orders-prod-produce main-orders-analytics-fetch main-orders-maintenance-jobs"
+		"agent-partner agent-acme agent-story story-recovery main-orders-prod-produce main-orders-analytics-fetch main-orders-maintenance-jobs " +
+		"main-standby main-standby-node"
 	commandRoles = "main-orders-partner-fetch main-orders-acme-fetch main-orders-mirror-fetch " +
 		"main-public-mirror-produce main-public-mirror-fetch main-public-maintenance-jobs main-public-analytics-fetch"
 )
@@ -99,10 +105,14 @@ func (s *story) check(ctx context.Context) (question string, err error) {
 		return "", errors.Join(errors.New("ADDRESS must be this machine's public IPv4 address, and -steps a pattern"), err)
 	}
 	s.analyticsRegion = cmp.Or(strings.ToLower(strings.TrimSpace(s.analyticsRegion)), s.region)
-	if err := errors.Join(s.partner.connect(ctx, s.region), s.analytics.connect(ctx, s.analyticsRegion)); err != nil {
+	if err := errors.Join(s.checkStandbyRegion(), s.partner.connect(ctx, s.region), s.analytics.connect(ctx, s.analyticsRegion)); err != nil {
 		return "", err
 	}
-	for _, a := range []*account{&s.production, &s.analytics, &s.partner} {
+	accounts, regions := []*account{&s.production, &s.analytics, &s.partner}, slices.Compact([]string{s.region, s.analyticsRegion})
+	if s.pair.region != "" {
+		accounts, regions = append(accounts, s.production.in(s.pair.region)), append(regions, s.pair.region)
+	}
+	for _, a := range accounts {
 		for name := range strings.FieldsSeq(terraformRoles + " " + commandRoles) {
 			_, err := iam.NewFromConfig(a.config).GetRole(ctx, &iam.GetRoleInput{RoleName: new("isthmus-" + name)})
 			if _, missing := errors.AsType[*iamtypes.NoSuchEntityException](err); !missing {
@@ -114,7 +124,7 @@ func (s *story) check(ctx context.Context) (question string, err error) {
 			return "", errors.Join(fmt.Errorf("account %s must not have the repository isthmus", a.id), err)
 		}
 	}
-	return fmt.Sprintf(storyQuestion, manual, strings.Join(slices.Compact([]string{s.region, s.analyticsRegion}), " and "), s.production.id, s.analytics.id), nil
+	return fmt.Sprintf(storyQuestion, manual, strings.Join(regions, " and "), s.production.id, s.analytics.id), nil
 }
 
 var backend = regexp.MustCompile(`(?m)^\s*"?(backend|cloud)"?\s*[{":]`)
@@ -155,6 +165,7 @@ func (s *story) prove(ctx context.Context) (passed bool) {
 		{"stop nodes", s.underLoad(s.stopNodes)},
 		{"leave table", s.underLoad(s.leaveLogTable)},
 		{"restore", s.restore},
+		{"standby", s.addStandby}, {"switch", s.switchRegions}, {"switch back", s.switchBack},
 		{"tls", s.useTLS}, {"revoke analytics", s.revokeAnalytics},
 	} {
 		if !passed || (i >= always && !isChosen(chosen, step.name)) || s.lacksOptions(step.name) {
@@ -176,6 +187,8 @@ func (s *story) prove(ctx context.Context) (passed bool) {
 func isChosen(chosen *regexp.Regexp, step string) bool {
 	neededBy := map[string][]string{
 		"upgrade":     {"undo upgrade"},
+		"standby":     {"switch", "switch back"},
+		"switch":      {"switch back"},
 		"guest":       {"renew guest", "revoke guest"},
 		"partner":     {"refused access", "revoke partner"},
 		"count":       {"partner", "refused access", "revoke partner", "mirror", "restore", "revoke analytics", "scale", "upgrade", "start flink", "stop flink"},
@@ -185,12 +198,16 @@ func isChosen(chosen *regexp.Regexp, step string) bool {
 	return chosen.MatchString(step) || slices.ContainsFunc(neededBy[step], chosen.MatchString)
 }
 
-// lacksOptions reports whether a step needs a certificate, Docker or a kind of control nodes that the user hasn't chosen.
+// lacksOptions reports whether a step needs a certificate, Docker, a standby or a kind of control nodes that the user hasn't chosen.
 func (s *story) lacksOptions(step string) bool {
 	switch step {
 	case "restore", "log table", "leave table": // these are for nodes without volumes
 		return s.ami != ""
-	case "tls", "guest", "renew guest", "revoke guest":
+	case "standby", "switch", "switch back":
+		return s.pair.region == ""
+	case "tls": // a standby would need secrets of its own
+		return s.tlsCert == "" || s.pair.region != ""
+	case "guest", "renew guest", "revoke guest":
 		return s.tlsCert == ""
 	case "start flink", "stop flink":
 		return !s.docker
@@ -319,7 +336,7 @@ func (s *story) destroy(ctx context.Context) error {
 	var failures []error
 	try := func(_ any, err error) { failures = append(failures, err) }
 	applied := func(folder string) bool { _, err := os.Stat(s.path(folder, "terraform.tfstate")); return err == nil }
-	for _, side := range s.sides {
+	for _, side := range slices.AppendSeq(slices.Collect(maps.Values(s.sides)), maps.Values(s.pair.sides)) {
 		try(nil, side.stopTasks(ctx, s.proof))
 	}
 	try(nil, s.destroyPartner(ctx))
@@ -341,12 +358,16 @@ func (s *story) destroy(ctx context.Context) error {
 	for _, arn := range s.secrets {
 		try(nil, s.production.call(ctx, "secretsmanager", "DeleteSecret", object{"SecretId": arn, "ForceDeleteWithoutRecovery": true}, nil))
 	}
-	for _, side := range s.sides {
-		if err := side.call(ctx, "ecr", "DeleteRepository", object{"repositoryName": "isthmus", "force": true}, nil); err != nil && !strings.Contains(err.Error(), "NotFound") {
+	accounts := []*account{&s.production, &s.analytics}
+	if s.pair.region != "" {
+		accounts = append(accounts, s.production.in(s.pair.region), s.analytics.in(s.pair.region))
+	}
+	for _, a := range accounts {
+		if err := a.call(ctx, "ecr", "DeleteRepository", object{"repositoryName": "isthmus", "force": true}, nil); err != nil && !strings.Contains(err.Error(), "NotFound") {
 			try(nil, err)
 		}
-		left, err := side.tagged(ctx)
-		try(fmt.Fprintf(s.progress, "In account %s, these still have a tag of isthmus. AWS lists deleted ones for a while, but volumes cost money:\n%s", side.id, left))
+		left, err := a.tagged(ctx)
+		try(fmt.Fprintf(s.progress, "In account %s, these still have a tag of isthmus. AWS lists deleted ones for a while, but volumes cost money:\n%s", a.id, left))
 		try(nil, err)
 	}
 	return errors.Join(failures...)

@@ -25,8 +25,7 @@ func (s *story) restore(ctx context.Context) error {
 	if !found {
 		return fmt.Errorf("the manual's last command is not that of the recovery role: %s", command)
 	}
-	naming := strings.ReplaceAll(strings.Join(lines[:last], "\n"), "222222222222:role/recovery", s.production.id+":role/isthmus-story-recovery")
-	if _, err := s.shell(ctx, naming); err != nil {
+	if err := s.nameRecoveryRole(ctx); err != nil {
 		return err
 	}
 	_, err = s.shell(ctx, "AWS_PROFILE="+shell.Quote(s.production.profile)+" "+command)
@@ -50,6 +49,18 @@ func (s *story) restore(ctx context.Context) error {
 		}
 		return s.reads(ctx, "matches")
 	})
+}
+
+// nameRecoveryRole runs the manual's commands before that of the restore, once.
+func (s *story) nameRecoveryRole(ctx context.Context) error {
+	lines, err := s.commands(operations, "Restore")
+	if err != nil || s.hasRecoveryRole {
+		return err
+	}
+	s.hasRecoveryRole = true
+	naming := strings.Join(lines[:len(lines)-1], "\n")
+	_, err = s.shell(ctx, strings.ReplaceAll(naming, "222222222222:role/recovery", s.production.id+":role/isthmus-story-recovery"))
+	return err
 }
 
 // recoveryProfile writes a file of credentials with the profile recovery, and returns its path.

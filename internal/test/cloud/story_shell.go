@@ -57,7 +57,7 @@ func (s *story) commands(page, section string) (lines []string, err error) {
 	text, err := os.ReadFile(s.path(page))
 	own := strings.NewReplacer("PROFILE=production", "PROFILE="+shell.Quote(s.production.profile), `"production"`, `"`+s.production.profile+`"`,
 		`"analytics"`, `"`+s.analytics.profile+`"`, "eu-west-1", s.region, "203.0.113.7", s.address, "444444444444", s.partner.id,
-		"198.51.100.0/24", s.invited.network.Address+"/32")
+		"198.51.100.0/24", s.invited.network.Address+"/32", "eu-central-1", s.pair.region)
 	for _, c := range docpage.Commands(string(text)) {
 		if c.Section == section {
 			lines = append(lines, own.Replace(c.Text))

@@ -103,7 +103,11 @@ func (s *story) audit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	auditor := s3.NewFromConfig(s.production.config, func(o *s3.Options) {
+	return s.auditBucket(ctx, bucket, s.region)
+}
+
+func (s *story) auditBucket(ctx context.Context, bucket, region string) error {
+	auditor := s3.NewFromConfig(s.production.in(region).config, func(o *s3.Options) {
 		o.Credentials = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(s.production.config), s.production.arn("role/isthmus-story-auditor"))
 	})
 	listed, err := auditor.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &bucket, Prefix: new("main/data/orders/prod/")})

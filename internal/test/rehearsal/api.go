@@ -44,6 +44,11 @@ func (w *World) serveAWS(conn net.Conn, endpointID string) {
 
 var accessKey = regexp.MustCompile(`Credential=(\w+)/`)
 
+// ownerOf returns the account of the profile that has signed a request, or nothing.
+func (w *World) ownerOf(r *http.Request) string {
+	return w.owners[append(accessKey.FindStringSubmatch(r.Header.Get("Authorization")), "", "")[1]]
+}
+
 func (w *World) handler(r *http.Request, endpoint resource) http.Handler {
 	if !endpoint.missing() && !serves(endpoint, r.Host) && !hasName(endpoint, r.Host) {
 		return http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
@@ -51,6 +56,9 @@ func (w *World) handler(r *http.Request, endpoint resource) http.Handler {
 		})
 	}
 	service, _, _ := strings.Cut(r.Host, ".")
+	if service == "iam" {
+		w.checkDrift(r)
+	}
 	if s3Host.MatchString(r.Host) || isDynamoDB(r.Host) || slices.Contains([]string{"sts", "iam", "kms"}, service) {
 		var through *standin.Endpoint
 		if doc, err := optionalPolicy(endpoint.text("policy")); err != nil {
@@ -69,7 +77,7 @@ func (w *World) handler(r *http.Request, endpoint resource) http.Handler {
 		return http.HandlerFunc(w.putLogEvents)
 	}
 	// Only the administrator calls the other services.
-	account := w.owners[append(accessKey.FindStringSubmatch(r.Header.Get("Authorization")), "", "")[1]]
+	account := w.ownerOf(r)
 	_, action, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	do := map[string]func(string, attributes) (any, error){
 		"RunTask": w.runTask, "ListTasks": w.listTasks, "DescribeTasks": w.describeTasks, "StopTask": w.stopTask, "GetLogEvents": w.logEvents,
@@ -95,16 +103,13 @@ func (w *World) handler(r *http.Request, endpoint resource) http.Handler {
 }
 
 func (w *World) runTask(account string, request attributes) (any, error) {
-	definition := w.current().all("ecs_task_definition", "family", request.text("taskDefinition")).in(account)
+	definition := w.current().all("ecs_task_definition", "family", request.text("taskDefinition")).at(regionOf(request.text("cluster"))).in(account)
 	network := request.block("networkConfiguration").block("awsvpcConfiguration")
 	if cluster := w.current().find("ecs_cluster", "arn", request.text("cluster")); cluster.account != account {
 		return nil, fmt.Errorf("account %s lacks the cluster %s", account, request.text("cluster"))
 	}
 	if definition.account != account || len(network.texts("subnets")) == 0 || w.current().byID("subnet", network.texts("subnets")[0]).account != account {
-		return nil, fmt.Errorf("account %s lacks the definition or the subnets of %v", account, request)
-	}
-	if definition.text("region") != regionOf(request.text("cluster")) {
-		return nil, fmt.Errorf("the region of %s lacks the definition %s", request.text("cluster"), request.text("taskDefinition"))
+		return nil, fmt.Errorf("account %s lacks the definition or the subnets of %v, in that cluster's region", account, request)
 	}
 	t, command := &task{}, request.block("overrides").block("containerOverrides").texts("command")
 	if err := w.launch(t, definition, network.texts("subnets")[0], network.texts("securityGroups"), command); err != nil {

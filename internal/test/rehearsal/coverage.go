@@ -41,6 +41,7 @@ var modelled = map[string]string{
 	"iam_role_policy_attachment": "role policy_arn",
 	"iam_instance_profile":       "name role",
 	"kms_key":                    "policy",
+	"kms_replica_key":            "policy",
 	"ecr_repository_policy":      "repository policy",
 	"ecr_repository":             "name",
 	"cloudwatch_log_group":       "name",
@@ -74,7 +75,6 @@ var ignored = map[string]string{
 	"eip":              "only its address counts",
 	"ebs_volume":       "its attachment becomes a folder",
 	"ecs_cluster":      "it only groups services",
-	"kms_replica_key":  "no story restores in another region",
 	"kms_alias":        "keys are named by ARN",
 	"terraform_data":   "it exists only in the state",
 

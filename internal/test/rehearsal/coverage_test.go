@@ -17,7 +17,7 @@ var unread = map[string]string{
 		ecs_service.propagate_tags ecr_repository.image_scanning_configuration s3_object.etag s3_object.content_type ssm_document.document_type
 		iam_instance_profile.path`,
 	"every resource has one, and the world reads it wherever AWS tells regions apart": `*.region`,
-	"no story restores in another region":                                             `kms_key.multi_region`,
+	"the stand-in knows the replicas of a key by their ARNs":                          `kms_key.multi_region kms_replica_key.primary_key_arn`,
 	"it follows from an attribute that is read": `vpc.cidr_block vpc_endpoint_connection_accepter.vpc_endpoint_service_id
 		lb_target_group.vpc_id lb_target_group.target_type lb_target_group_attachment.port ecs_service.load_balancer.container_name
 		ecs_service.load_balancer.container_port ecs_service.service_registries.port volume_attachment.device_name
@@ -38,7 +38,7 @@ var unread = map[string]string{
 	"it is about replacing, keeping or destroying, which Terraform does at moto": `*.force_destroy ecr_repository.force_delete
 		ecr_repository.image_tag_mutability lb.enable_deletion_protection ecs_task_definition.skip_destroy
 		instance.user_data_replace_on_change volume_attachment.stop_instance_before_detaching kms_key.deletion_window_in_days kms_key.enable_key_rotation
-		cloudwatch_log_group.retention_in_days dynamodb_table.deletion_protection_enabled`,
+		kms_replica_key.deletion_window_in_days cloudwatch_log_group.retention_in_days dynamodb_table.deletion_protection_enabled`,
 	"nothing is throttled or billed": `dynamodb_table.billing_mode`,
 	"the example has no input for it": `cloudwatch_log_group.kms_key_id vpc_endpoint_service.private_dns_name lb_listener.certificate_arn lb_listener.ssl_policy
 		lb_listener.alpn_policy eks_pod_identity_association iam_openid_connect_provider`,
@@ -79,7 +79,7 @@ func covered(path string) bool {
 
 func TestAllThatIsConfiguredIsModelledOrIgnored(t *testing.T) {
 	for _, folder := range []string{
-		"examples/two-accounts", "internal/test/cloud/company/account", "terraform/modules/network", "terraform/modules/bucket",
+		"examples/two-accounts", "examples/two-regions", "internal/test/cloud/company/account", "terraform/modules/network", "terraform/modules/bucket",
 		"terraform/modules/agent-group", "terraform/modules/control-plane", "terraform/modules/control-plane-endpoint",
 	} {
 		files, err := filepath.Glob("../../../" + folder + "/*.tf")

@@ -75,7 +75,7 @@ func (w *World) policyOf(table resource) string {
 	return w.current().find("dynamodb_resource_policy", "resource_arn", table.text("arn")).text("policy")
 }
 
-// checkTables reports a table that got no entry, and each role of the state but the control nodes' that may read or write one.
+// checkTables reports a table that got no entry, and each role of the state that may read or write one but has no need to.
 func (w *World) checkTables() (err error) {
 	w.tables.mu.Lock()
 	defer w.tables.mu.Unlock()
@@ -86,7 +86,7 @@ func (w *World) checkTables() (err error) {
 		for _, role := range w.current().all("iam_role") {
 			for _, action := range []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Scan"} {
 				allowed := w.decide(role.text("arn"), action, table.text("arn"), w.policyOf(table)) == nil
-				if allowed && !slices.Contains([]string{"isthmus-main-node", "isthmus-story-recovery"}, role.text("name")) {
+				if allowed && !slices.Contains([]string{"isthmus-main-node", "isthmus-main-standby", "isthmus-story-recovery"}, role.text("name")) {
 					err = errors.Join(err, fmt.Errorf("%s may %s at %s", role.text("arn"), action, table.address))
 				}
 			}

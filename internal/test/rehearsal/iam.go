@@ -3,11 +3,14 @@
 package rehearsal
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -143,10 +146,31 @@ func (w *World) syncRoles(before state) (err error) {
 			err = errors.Join(err, fmt.Errorf("%s: %w", r.address, failed))
 		}
 	}
-	for _, r := range s.all("kms_key") {
+	for _, r := range append(s.all("kms_key"), s.all("kms_replica_key")...) {
 		w.aws.SetKeyPolicy(r.text("arn"), parse(r.text("policy")))
 	}
 	return err
+}
+
+// checkDrift fails the test if a request to IAM rewrites a policy of the state. At AWS the next plan would undo that. Here it would be
+// empty, because Terraform asks moto.
+func (w *World) checkDrift(r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	form, malformed := url.ParseQuery(string(body))
+	if err != nil || malformed != nil {
+		return // the stand-in refuses it
+	}
+	var owned state
+	switch s, role := w.current(), form.Get("RoleName"); form.Get("Action") {
+	case "UpdateAssumeRolePolicy":
+		owned = s.all("iam_role", "name", role)
+	case "PutRolePolicy", "DeleteRolePolicy":
+		owned = s.all("iam_role_policy", "role", role).all("iam_role_policy", "name", form.Get("PolicyName"))
+	}
+	if changed := owned.in(w.ownerOf(r)); !changed.missing() {
+		w.t.Errorf("%s changes %s of the role %s, which belongs to Terraform", form.Get("Action"), changed.address, form.Get("RoleName"))
+	}
 }
 
 // syncBuckets gives the stand-in the buckets of the state. It stores new objects as the administrator, so the policies apply.
@@ -167,7 +191,7 @@ func (w *World) syncBuckets(before state) (err error) {
 	}
 	for _, r := range s.all("s3_object") {
 		if before.find("s3_object", "arn", r.text("arn")).text("content") != r.text("content") {
-			_, failed := w.s3As(r.account).PutObject(context.Background(), &s3.PutObjectInput{
+			_, failed := w.s3As(r).PutObject(context.Background(), &s3.PutObjectInput{
 				Bucket: new(r.text("bucket")), Key: new(r.text("key")), Body: strings.NewReader(r.text("content")),
 				ServerSideEncryption: s3types.ServerSideEncryption(r.text("server_side_encryption")),
 			})
@@ -177,17 +201,17 @@ func (w *World) syncBuckets(before state) (err error) {
 	return err
 }
 
-// s3As returns a client of the stand-in for the administrator of an account.
-func (w *World) s3As(account string) *s3.Client {
+// s3As returns a client of the stand-in for the administrator of a bucket or an object.
+func (w *World) s3As(r resource) *s3.Client {
 	credentials := func(context.Context) (aws.Credentials, error) {
-		return w.session(adminOf(account), signOn, "terraform")
+		return w.session(adminOf(r.account), signOn, "terraform")
 	}
 	client := w.laptop.Client(w.authority.Pool())
 	client.Transport.(*http.Transport).DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return w.laptop.Dial(ctx, network, fmt.Sprint(s3Address, ":", https))
 	}
 	return s3.New(s3.Options{
-		Region: Region, Credentials: aws.CredentialsProviderFunc(credentials),
+		Region: r.text("region"), Credentials: aws.CredentialsProviderFunc(credentials),
 		HTTPClient: client, RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 	})
 }

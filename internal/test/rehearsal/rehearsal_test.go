@@ -76,6 +76,11 @@ var twoRegions = []string{"-analytics-region", "us-east-1"}
 
 func TestNewVPCs(t *testing.T) { mustPass(t, twoRegions...) }
 
+// TestSecondRegion adds a second region to a running cluster, and switches there and back.
+func TestSecondRegion(t *testing.T) {
+	mustPass(t, "-standby-region", "eu-central-1", "-steps", "switch|destroy")
+}
+
 // ami is one of moto's machine images for amd64.
 const ami = "ami-1e749f67"
 

@@ -93,7 +93,7 @@ func (w *World) deploy(service resource) error {
 func (s state) tasksOf(service resource) int {
 	count := service.number("desired_count", 0)
 	id := "service/" + path.Base(service.text("cluster")) + "/" + service.text("name")
-	target := s.all("appautoscaling_target", "resource_id", id).in(service.account)
+	target := s.all("appautoscaling_target", "resource_id", id).at(service.text("region")).in(service.account)
 	return min(max(count, target.number("min_capacity", count)), target.number("max_capacity", count))
 }
 

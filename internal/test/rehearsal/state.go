@@ -84,6 +84,11 @@ func (s state) find(kind, key, value string) resource {
 
 func (s state) byID(kind, id string) resource { return s.find(kind, "id", id) }
 
+// at returns the resources of a region.
+func (s state) at(region string) state {
+	return slices.DeleteFunc(slices.Clone(s), func(r resource) bool { return r.text("region") != region })
+}
+
 // in returns the first resource of an account.
 func (s state) in(account string) resource {
 	if i := slices.IndexFunc(s, func(r resource) bool { return r.account == account }); i >= 0 {

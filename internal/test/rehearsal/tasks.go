@@ -85,18 +85,18 @@ func (w *World) prepare(t *task, definition resource) (entrypoint []string, err 
 		value, failed := w.moto.secret(secret.text("valueFrom"))
 		err, t.env = errors.Join(err, failed), append(t.env, secret.text("name")+"="+value)
 	}
-	group := s.all("cloudwatch_log_group", "name", log.text("awslogs-group")).all("cloudwatch_log_group", "region", log.text("awslogs-region")).in(definition.account)
+	group := s.all("cloudwatch_log_group", "name", log.text("awslogs-group")).at(log.text("awslogs-region")).in(definition.account)
 	call("logs."+log.text("awslogs-region")+".amazonaws.com", "logs:CreateLogStream", group.text("arn")+":log-stream:"+t.id, "")
 	call("api.ecr."+region+".amazonaws.com", "ecr:GetAuthorizationToken", "*", "")
 	for _, action := range []string{"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"} {
 		call(image[1], action, fmt.Sprintf("arn:aws:ecr:%s:%s:repository/%s", region, image[2], image[4]),
-			s.all("ecr_repository_policy", "repository", image[4]).in(image[2]).text("policy"))
+			s.all("ecr_repository_policy", "repository", image[4]).at(region).in(image[2]).text("policy"))
 	}
 	if err = errors.Join(err, w.reachLayers(t.eni, region)); err != nil {
 		return nil, err
 	}
 	want := map[string]string{"": "amd64", "X86_64": "amd64", "ARM64": "arm64"}[definition.block("runtime_platform").text("cpu_architecture")]
-	if repository := s.all("ecr_repository", "name", image[4]).in(image[2]); !repository.missing() {
+	if repository := s.all("ecr_repository", "name", image[4]).at(region).in(image[2]); !repository.missing() {
 		architecture, folder, err := w.builtByDocker(image[0])
 		if err == nil && architecture != want {
 			err = fmt.Errorf("the image is for %s, and the task for %s", architecture, want)

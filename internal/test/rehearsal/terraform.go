@@ -60,7 +60,7 @@ func (w *World) copyPins() error {
 				header["X-Amz-Meta-"+name] = value
 			}
 			pin, err := io.ReadAll(object.Body)
-			_, failed := w.moto.send(bucket.account, "s3", http.MethodPut, motoURL+"/"+bucket.id()+"/"+key, header, pin)
+			_, failed := w.moto.in(bucket.text("region")).send(bucket.account, "s3", http.MethodPut, motoURL+"/"+bucket.id()+"/"+key, header, pin)
 			if err := errors.Join(err, failed, object.Body.Close()); err != nil {
 				return err
 			}
@@ -77,7 +77,7 @@ func (w *World) readPin(bucket resource, key string) (*s3.GetObjectOutput, error
 	access := w.current().all("s3_object", "bucket", bucket.id()).find("s3_object", "key", path.Dir(key)+"/access.yaml")
 	hash := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(access.text("content"))))
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		object, err := w.s3As(bucket.account).GetObject(context.Background(), &s3.GetObjectInput{Bucket: new(bucket.id()), Key: &key})
+		object, err := w.s3As(bucket).GetObject(context.Background(), &s3.GetObjectInput{Bucket: new(bucket.id()), Key: &key})
 		if err != nil || object.Metadata["access"] == hash || time.Since(began) > steadyAfter {
 			return object, err
 		}

@@ -19,6 +19,8 @@ from moto.ec2.responses import EC2Response
 from moto.ecs.responses import EC2ContainerServiceResponse
 from moto.elbv2.responses import ELBV2Response
 from moto.iam.access_control import PermissionResult
+from moto.kms.models import kms_backends
+from moto.kms.responses import KmsResponse
 from moto.moto_server.threaded_moto_server import ThreadedMotoServer
 from moto.route53.responses import Route53
 from moto.s3.models import FakeBucket
@@ -128,6 +130,19 @@ def create_hosted_zone(old, request):
     if request._get_param("VPC.VPCId"):  # that alone makes a zone private
         request.params.setdefault("HostedZoneConfig", {})["PrivateZone"] = True
     return old(request)
+
+
+@replaces(KmsResponse)
+def replicate_key(old, request):
+    """moto drops the policy and the tags, and would call both keys replicas, because they share their configuration."""
+    answer = old(request)
+    there = kms_backends[request.current_account][request._get_param("ReplicaRegion")]
+    replica = there.keys[there.get_key_id(request._get_param("KeyId"))]
+    replica.multi_region_configuration = {**replica.multi_region_configuration, "MultiRegionKeyType": "REPLICA"}
+    replica.policy = request._get_param("Policy") or replica.generate_default_policy()
+    replica.description = request._get_param("Description") or ""
+    there.tag_resource(replica.id, {tag["TagKey"]: tag["TagValue"] for tag in request._get_param("Tags") or []})
+    return answer
 
 
 associations = {}
