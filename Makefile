@@ -233,7 +233,7 @@ terraform-moto: ## apply examples/cross-account against moto with AWS's limits, 
 	scripts/terraform.sh moto
 
 rehearsal: build ## follow docs/start/two-accounts.md up to Flink's counts in a world made of Terraform's state, and catch its mutants. RUN=pattern runs some. Needs root
-	scripts/rehearsal.sh -test.run '$(or $(RUN),VPCs|Mutants)'
+	scripts/rehearsal.sh -test.run '$(or $(RUN),VPCs|SecondRegion|Mutants)'
 
 trino: build ## let Trino query tables through the catalog
 	home=$$(scripts/conda.sh trino trino-server=434) && ISTHMUS_TRINO=$$home ISTHMUS_BIN=$(CURDIR)/isthmus \

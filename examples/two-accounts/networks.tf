@@ -70,6 +70,7 @@ module "production_network" {
   services = setsubtract(concat(
     local.services,
     ["kms"],
+    local.standby_kms,
     local.standby_s3,
     local.has_log_table ? ["dynamodb"] : [],
     var.control_on_ec2 == null ? [] : ["ssm", "ssmmessages"],

@@ -17,4 +17,7 @@ locals {
 
   # Agents try the other bucket, so each VPC has an endpoint for it.
   standby_s3 = [for _ in range(local.paired) : "${local.second_region}.s3"]
+
+  # isthmus standby run checks the replica of the secrets key.
+  standby_kms = [for _ in range(local.paired) : "${local.second_region}.kms"]
 }

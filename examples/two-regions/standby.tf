@@ -2,13 +2,14 @@
 # The process that copies runs beside the first region's nodes, because a VPC without NAT reaches no other region's log table.
 
 variable "standby" {
-  description = "The second region of a pair. It gets two new VPCs with cidrs, a bucket, control nodes, and agents of prod, analytics, maintenance and mirror. It needs secrets in its region for each group of tls, and a topic there if alarm is one."
+  description = "The second region of a pair. It gets two new VPCs with cidrs, a bucket, control nodes, and agents of prod, analytics, maintenance and mirror. It needs secrets in its region for each group of tls, and a topic there if alarm is one. vpc_endpoint_ids accepts partners' PrivateLink endpoints in that region."
   type = object({
-    region          = string
-    bucket_name     = optional(string)
-    cidrs           = optional(object({ production = optional(string, "10.82.0.0/16"), analytics = optional(string, "10.83.0.0/16") }), {})
-    tls             = optional(map(object({ cert_arn = string, key_arn = string })), {})
-    alarm_topic_arn = optional(string)
+    region           = string
+    bucket_name      = optional(string)
+    cidrs            = optional(object({ production = optional(string, "10.82.0.0/16"), analytics = optional(string, "10.83.0.0/16") }), {})
+    tls              = optional(map(object({ cert_arn = string, key_arn = string })), {})
+    alarm_topic_arn  = optional(string)
+    vpc_endpoint_ids = optional(set(string), [])
   })
   default = null
 
@@ -209,6 +210,14 @@ resource "aws_vpc_endpoint_connection_accepter" "standby" {
   vpc_endpoint_id         = module.standby_endpoint[0].vpc_endpoint_id
 }
 
+resource "aws_vpc_endpoint_connection_accepter" "standby_partner" {
+  provider = aws.production_standby
+  for_each = try(var.standby.vpc_endpoint_ids, toset([]))
+
+  vpc_endpoint_service_id = module.standby_control_plane[0].endpoint_service_id
+  vpc_endpoint_id         = each.key
+}
+
 data "aws_vpc_endpoint" "standby" {
   provider = aws.analytics_standby
   count    = local.paired
@@ -318,7 +327,7 @@ module "standby_consumers" {
 }
 
 output "standby_create" {
-  description = "The arguments for isthmus standby create; null without standby, as are the next four."
+  description = "The arguments for isthmus standby create; null without standby, as are the outputs below."
   value       = one([for second in module.standby_bucket : "${second.copying.url} --kms-key ${second.kms_key_arn}"])
 }
 
@@ -340,6 +349,11 @@ output "standby_context" {
     "--login aws-sigv4 --login-region ${local.standby_region}",
     local.by_pipeline ? "--use" : "--login-profile ${var.production_profile} --use",
   ])])
+}
+
+output "standby_private_link" {
+  description = "What a partner gives to module control-plane-endpoint, for a VPC in the second region."
+  value       = one([for nodes in module.standby_control_plane : { service_name = nodes.endpoint_service_name, service_zones = nodes.zones }])
 }
 
 output "standby_clients" {

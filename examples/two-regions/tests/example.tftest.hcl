@@ -162,7 +162,7 @@ run "a_standby_that_nobody_could_switch_to" {
 run "a_second_region" {
   command = apply
   variables {
-    standby            = { region = "eu-central-1" }
+    standby            = { region = "eu-central-1", vpc_endpoint_ids = ["vpce-0a"] }
     recovery_role_arns = ["arn:aws:iam::222222222222:role/recovery"]
   }
 
@@ -177,5 +177,9 @@ run "a_second_region" {
   assert {
     condition     = yamldecode(module.standby_consumers[0].agent_yaml).control == ["standby.vpce.example:443"] && yamldecode(module.standby_consumers[0].agent_yaml).control-pin == output.pin
     error_message = "Agents use their own region's control plane, with the cluster's pin."
+  }
+  assert {
+    condition     = output.standby_private_link.service_name == "com.amazonaws.vpce.eu-central-1.vpce-svc-0c" && keys(aws_vpc_endpoint_connection_accepter.standby_partner) == ["vpce-0a"]
+    error_message = "Partners without NAT can reach the second region's control plane."
   }
 }

@@ -182,6 +182,10 @@ resource "aws_s3_bucket_policy" "this" {
       condition     = var.deny_outside_network == (length(var.network_accounts) > 0)
       error_message = "deny_outside_network and network_accounts: both or neither."
     }
+    precondition {
+      condition     = length(local.weaker_than_first) == 0
+      error_message = "The second bucket of a pair gets all records, but would protect them less than the first. Set these here too: ${join(", ", local.weaker_than_first)}."
+    }
   }
 
   depends_on = [aws_s3_bucket_public_access_block.this]

@@ -119,7 +119,12 @@ output "agent_config" {
 
 output "for_standby" {
   description = "What the second bucket of a pair takes as standby_of."
-  value       = { roles = local.own_roles, access_files = [for _ in terraform_data.issued : local.access_file], has_share_kms = length(var.share_kms) > 0 }
+  value = {
+    roles         = local.own_roles
+    access_files  = [for _ in terraform_data.issued : local.access_file]
+    has_share_kms = length(var.share_kms) > 0
+    protections   = local.protections
+  }
 }
 
 output "copying" {

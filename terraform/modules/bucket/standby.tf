@@ -3,6 +3,18 @@
 locals {
   first_roles = var.standby_of == null ? {} : var.standby_of.roles
 
+  # The second bucket gets all records, so none of these may be lower there.
+  protections = {
+    access_log_bucket    = var.access_log_bucket == null ? 0 : 1
+    audit_days           = var.audit_days
+    data_plane_only      = var.data_plane_only ? 1 : 0
+    deny_outside_network = var.deny_outside_network ? 1 : 0
+    kms                  = var.kms.create || var.kms.key_arn != null ? 1 : 0
+    listed_roles_only    = var.listed_roles_only ? 1 : 0
+    soft_delete_days     = var.soft_delete_days
+  }
+  weaker_than_first = var.standby_of == null ? [] : [for name, level in var.standby_of.protections : name if local.protections[name] < level]
+
   # What the output for_standby tells the second bucket.
   own_roles = merge(
     { for key, r in local.roles : key => { name = aws_iam_role.this[key].name, arn = local.role_arns[key], role = r.role, group = r.group, share = r.share } },

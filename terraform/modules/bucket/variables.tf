@@ -435,6 +435,7 @@ variable "standby_of" {
     roles         = map(object({ name = string, arn = string, role = string, group = string, share = optional(string, "default"), tables = optional(list(map(string)), []) }))
     access_files  = list(string)
     has_share_kms = bool
+    protections   = map(number)
   })
   default = null
 

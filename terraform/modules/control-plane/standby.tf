@@ -4,6 +4,9 @@ locals {
   paired       = length(var.pair) > 0 ? 1 : 0
   copying_name = "${local.name}-standby"
   copying_arns = [for _ in range(local.paired) : "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:role${var.role_path}${local.copying_name}"]
+
+  # It checks the key that a failover would use, which is that of the region that waits.
+  failover_key_arn = var.waiting ? local.secrets_key_arn : concat(aws_kms_replica_key.secrets[*].arn, [local.secrets_key_arn])[0]
 }
 
 resource "aws_iam_role" "copying" {
@@ -29,7 +32,7 @@ resource "aws_iam_role_policy" "copying" {
     { for i, bucket in var.pair : "bucket-${i + 1}" => bucket.policy_json },
     { for i in range(local.paired) : "secrets" => jsonencode({
       Version   = "2012-10-17"
-      Statement = [{ Sid = "CheckSecrets", Effect = "Allow", Action = ["kms:Decrypt"], Resource = [local.secrets_key_arn] }]
+      Statement = [{ Sid = "CheckSecrets", Effect = "Allow", Action = ["kms:Decrypt"], Resource = concat([local.secrets_key_arn], aws_kms_replica_key.secrets[*].arn) }]
     }) },
     { for i in range(local.paired * local.log_tables) : "log-table" => aws_iam_role_policy.log_table[0].policy },
   )
@@ -60,7 +63,7 @@ resource "aws_ecs_task_definition" "copying" {
   container_definitions = jsonencode([{
     name                   = "standby"
     image                  = var.image
-    command                = ["standby", "run", "--cluster", var.cluster_id, "--buckets", join(",", var.pair[*].url), "--secrets-key", local.secrets_key_arn]
+    command                = ["standby", "run", "--cluster", var.cluster_id, "--buckets", join(",", var.pair[*].url), "--secrets-key", local.failover_key_arn]
     essential              = true
     privileged             = false
     readonlyRootFilesystem = true

@@ -646,7 +646,7 @@ variable "standby" {
 }
 
 variable "waiting" {
-  description = "Whether the cluster runs in the other region of its pair. An apply then expects no leader's report here, and silence raises no alarm."
+  description = "Whether the cluster runs in the other region of its pair. An apply then expects no leader's report here, silence raises no alarm, and isthmus standby run checks this region's secrets key instead of its replica."
   type        = bool
   default     = false
 }

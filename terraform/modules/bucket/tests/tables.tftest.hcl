@@ -160,10 +160,44 @@ run "a_second_bucket_with_groups" {
   expect_failures = [aws_iam_role_policy.standby]
 }
 
+run "a_first_bucket_with_protections" {
+  command = plan
+  variables {
+    kms                   = { create = true }
+    access_log_bucket     = "acme-logs"
+    audit_days            = 3650
+    soft_delete_days      = 7
+    data_plane_only       = true
+    listed_roles_only     = true
+    deny_outside_network  = true
+    network_accounts      = ["111111111111"]
+    break_glass_role_arns = ["arn:aws:iam::111111111111:role/break-glass"]
+  }
+
+  assert {
+    condition = output.for_standby.protections == {
+      kms = 1, access_log_bucket = 1, audit_days = 3650, soft_delete_days = 7, data_plane_only = 1, listed_roles_only = 1, deny_outside_network = 1
+    }
+    error_message = "The second bucket learns of each protection."
+  }
+}
+
+run "a_second_bucket_without_them" {
+  command = plan
+  variables {
+    name       = "acme-standby"
+    groups     = {}
+    jobs_group = null
+    kms        = { create = true }
+    standby_of = merge(run.a_reader.for_standby, { protections = run.a_first_bucket_with_protections.for_standby.protections })
+  }
+  expect_failures = [aws_s3_bucket_policy.this]
+}
+
 run "a_pair_with_keys_of_shares" {
   command = plan
   variables {
-    standby_of = { roles = {}, access_files = [], has_share_kms = true }
+    standby_of = { roles = {}, access_files = [], has_share_kms = true, protections = {} }
   }
   expect_failures = [var.standby_of]
 }

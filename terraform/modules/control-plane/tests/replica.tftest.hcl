@@ -63,6 +63,54 @@ run "in_another_region" {
   }
 }
 
+run "a_pair" {
+  command = plan
+  variables {
+    secrets_key_replica_region = "eu-central-1"
+    pair                       = [for name in ["first", "second"] : { url = "s3://${name}", policy_json = "{}" }]
+    waiting                    = false
+  }
+  override_resource {
+    target          = aws_kms_key.secrets
+    override_during = plan
+    values          = { arn = "arn:aws:kms:eu-west-1:222222222222:key/mrk-1" }
+  }
+  override_resource {
+    target          = aws_kms_replica_key.secrets
+    override_during = plan
+    values          = { arn = "arn:aws:kms:eu-central-1:222222222222:key/mrk-1" }
+  }
+
+  assert {
+    condition     = contains(jsondecode(aws_ecs_task_definition.copying[0].container_definitions)[0].command, "arn:aws:kms:eu-central-1:222222222222:key/mrk-1")
+    error_message = "isthmus standby run checks the key that a failover would use."
+  }
+}
+
+run "a_pair_after_a_switch" {
+  command = plan
+  variables {
+    secrets_key_replica_region = "eu-central-1"
+    pair                       = [for name in ["first", "second"] : { url = "s3://${name}", policy_json = "{}" }]
+    waiting                    = true
+  }
+  override_resource {
+    target          = aws_kms_key.secrets
+    override_during = plan
+    values          = { arn = "arn:aws:kms:eu-west-1:222222222222:key/mrk-1" }
+  }
+  override_resource {
+    target          = aws_kms_replica_key.secrets
+    override_during = plan
+    values          = { arn = "arn:aws:kms:eu-central-1:222222222222:key/mrk-1" }
+  }
+
+  assert {
+    condition     = contains(jsondecode(aws_ecs_task_definition.copying[0].container_definitions)[0].command, "arn:aws:kms:eu-west-1:222222222222:key/mrk-1")
+    error_message = "isthmus standby run checks the key that a failover would use."
+  }
+}
+
 run "before_a_destroy" {
   command = plan
   variables {
