@@ -25,7 +25,7 @@ var planned = regexp.MustCompile(`Plan: \d+ to add, \d+ to change, (\d+) to dest
 
 // addStandby follows the manual in a running cluster.
 func (s *story) addStandby(ctx context.Context) error {
-	if _, err := s.shell(ctx, "isthmus topic create "+pairedTopic+" --share orders --partitions 3"); err != nil {
+	if _, err := s.shell(ctx, "isthmus topic create "+pairedTopic+" --share orders --partitions 12"); err != nil {
 		return err
 	}
 	if err := s.writeAndReadAll(ctx, s.sides); err != nil {

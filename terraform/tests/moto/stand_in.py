@@ -6,6 +6,7 @@ import logging
 import os
 import threading
 import uuid
+from xml.etree import ElementTree
 
 os.environ["MOTO_IAM_LOAD_MANAGED_POLICIES"] = "true"
 
@@ -24,6 +25,7 @@ from moto.kms.responses import KmsResponse
 from moto.moto_server.threaded_moto_server import ThreadedMotoServer
 from moto.route53.responses import Route53
 from moto.s3.models import FakeBucket
+from moto.s3.responses import S3Response
 from moto.servicediscovery.models import ServiceDiscoveryBackend
 from moto.ssm.responses import SimpleSystemManagerResponse
 
@@ -49,6 +51,34 @@ def replaces(owner):
 @replaces(FakeBucket)
 def get_permission(_, bucket, action, resource):
     return PermissionResult.NEUTRAL  # the bucket's policy demands TLS, which this server doesn't speak
+
+
+@replaces(S3Response)
+def _bucket_response_put(old, response, request, name, query):
+    answer = old(response, request, name, query)
+    if not query and response.body:  # CreateBucket, whose tags moto forgets
+        tags = ElementTree.fromstring(response.body).findall("{*}Tags/{*}Tag")
+        response.backend.put_bucket_tagging(name, {tag.findtext("{*}Key"): tag.findtext("{*}Value") for tag in tags})
+    return answer
+
+
+@replaces(EC2Response)
+def authorize_security_group_ingress(old, request):
+    return described(request, old(request))
+
+
+@replaces(EC2Response)
+def authorize_security_group_egress(old, request):
+    return described(request, old(request))
+
+
+def described(request, answer):
+    """moto keeps a rule's description only if its peer is a range."""
+    for permission in request._get_param("IpPermissions", [])[-1:]:  # the answer has only the rules of the last
+        for peer in permission.get("UserIdGroupPairs", []) + permission.get("PrefixListIds", []):
+            for rule in answer.result["SecurityGroupRules"] if "Description" in peer else []:
+                rule.ip_range["Description"] = peer["Description"]
+    return answer
 
 
 namespaces = threading.Lock()
