@@ -75,6 +75,9 @@ It uses this machine's credentials for the buckets and the roles.`,
 		if err != nil {
 			return err
 		}
+		if err := learnBucketKey(ctx, o, c.AccessConfig); err != nil {
+			return err
+		}
 		if err := o.Client.ChangePair(ctx, &controlpb.ChangePairRequest{Put: pair, DryRun: true}); err != nil {
 			return err
 		}
@@ -128,6 +131,26 @@ func (p *pairFlags) pair(o *cli.Operator, bucket string, w client.AccessConfig) 
 		return nil, usage.Error{Err: err}
 	}
 	return pair, nil
+}
+
+// learnBucketKey gives the share default the KMS key of its bucket, of which control nodes know only the URL. Otherwise each share with
+// that key, also a later one, would seem to have a key of its own, and would need another at the standby.
+func learnBucketKey(ctx context.Context, o *cli.Operator, w client.AccessConfig) error {
+	at := slices.IndexFunc(w.Shares, func(s client.Share) bool { return s.Name == topic.DefaultShare })
+	if at < 0 || w.Pair != nil {
+		return nil
+	}
+	home := w.Shares[at]
+	note := shares.InheritKey(ctx, &home, w.Shares)
+	if home.KMSKey != w.Shares[at].KMSKey {
+		if err := o.Client.PutShare(ctx, home); err != nil {
+			return err
+		}
+	}
+	if note != "" {
+		o.Note("%s", note)
+	}
+	return nil
 }
 
 // minMaxLag is the lowest --max-lag. The report about a copy can be 10 seconds old.
