@@ -87,7 +87,7 @@ const (
 	terraformRoles = "main-control main-node story-start agent-prod agent-analytics agent-maintenance agent-mirror agent-prod-clients agent-analytics-clients " +
 		"agent-partner agent-acme agent-story story-recovery main-orders-prod-produce main-orders-analytics-fetch main-orders-maintenance-jobs " +
 		"main-standby main-standby-node"
-	commandRoles = "main-orders-partner-fetch main-orders-acme-fetch main-orders-mirror-fetch " +
+	commandRoles = "main-default-maintenance-jobs main-orders-partner-fetch main-orders-acme-fetch main-orders-mirror-fetch " +
 		"main-public-mirror-produce main-public-mirror-fetch main-public-maintenance-jobs main-public-analytics-fetch"
 )
 
