@@ -357,9 +357,9 @@ output "standby_private_link" {
 }
 
 output "standby_clients" {
-  description = "By account, where clients run in the second region. Their bootstrap addresses are those of the first."
+  description = "By account, where clients run in the second region: subnet_ids, security_group_ids, and what else RunTask of ECS needs. Their bootstrap addresses are those of the first."
   value = var.standby == null ? null : {
-    production = { subnet_ids = module.standby_production_network[0].subnet_ids, security_group_id = module.standby_agents["prod"].client_security_group_id }
-    analytics  = { subnet_ids = module.standby_analytics_network[0].subnet_ids, security_group_id = module.standby_consumers[0].client_security_group_id }
+    production = module.standby_agents["prod"].client_tasks
+    analytics  = module.standby_consumers[0].client_tasks
   }
 }

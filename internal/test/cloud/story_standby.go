@@ -140,18 +140,14 @@ func (s *story) move(ctx context.Context, section string, to map[string]*side, l
 	return s.writeAndReadAll(ctx, to)
 }
 
-// findStandbySides asks Terraform where clients will run in the second region. The output clients says that only after the switch's apply.
+// findStandbySides reads where clients run in the second region.
 func (s *story) findStandbySides(ctx context.Context) error {
-	text, err := s.shell(ctx, "echo 'jsonencode(local.client_tasks)' | terraform console -var standby_is_active=true | tail -1")
+	text, err := s.shell(ctx, "terraform output -json standby_clients")
 	if err != nil {
 		return err
 	}
-	var encoded string
 	var clients map[string]clientTasks
-	if err := json.Unmarshal([]byte(text), &encoded); err != nil {
-		return fmt.Errorf("terraform console says %q: %w", text, err)
-	}
-	err, s.pair.sides = json.Unmarshal([]byte(encoded), &clients), map[string]*side{}
+	err, s.pair.sides = json.Unmarshal([]byte(text), &clients), map[string]*side{}
 	for name, first := range s.sides {
 		s.pair.sides[name] = &side{account: first.in(s.pair.region), clientTasks: clients[name], bootstrap: first.bootstrap}
 	}
