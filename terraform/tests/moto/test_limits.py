@@ -196,3 +196,22 @@ class Limits(unittest.TestCase):
         put(20480, "s3:GetObject*")
         self.refused("MalformedPolicy", "20480", put, 20481, "s3:GetObject")
         self.refused("MalformedPolicy", "s3:HeadObject", put, 200, "s3:HeadObject")
+
+    def test_what_moto_would_forget(self) -> None:
+        s3, tags = client("s3"), [{"Key": "team", "Value": "data"}]
+        s3.create_bucket(Bucket="tagged", CreateBucketConfiguration={"LocationConstraint": REGION, "Tags": tags})
+        self.assertEqual(s3.get_bucket_tagging(Bucket="tagged")["TagSet"], tags)
+
+        group = ec2.create_security_group(GroupName="described", Description="a group")["GroupId"]
+        permission = {"IpProtocol": "tcp", "FromPort": 1, "ToPort": 1, "UserIdGroupPairs": [{"GroupId": group, "Description": "itself"}]}
+        for authorize in ec2.authorize_security_group_ingress, ec2.authorize_security_group_egress:
+            rule = authorize(GroupId=group, IpPermissions=[permission])["SecurityGroupRules"][0]["SecurityGroupRuleId"]
+            self.assertEqual(ec2.describe_security_group_rules(SecurityGroupRuleIds=[rule])["SecurityGroupRules"][0]["Description"], "itself")
+
+        here, there = client("kms"), client("kms", "eu-central-1")
+        key, tags = here.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"], [{"TagKey": "team", "TagValue": "data"}]
+        text = policy(Action=["kms:*"], Principal="*", Resource="*")
+        here.replicate_key(KeyId=key, ReplicaRegion="eu-central-1", Policy=text, Tags=tags)
+        self.assertEqual((there.get_key_policy(KeyId=key, PolicyName="default")["Policy"], there.list_resource_tags(KeyId=key)["Tags"]), (text, tags))
+        kinds = [kms.describe_key(KeyId=key)["KeyMetadata"]["MultiRegionConfiguration"]["MultiRegionKeyType"] for kms in (there, here)]
+        self.assertEqual(kinds, ["REPLICA", "PRIMARY"])
