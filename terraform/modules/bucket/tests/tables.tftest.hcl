@@ -133,6 +133,9 @@ run "the_second_bucket_of_a_pair" {
     jobs_group = null
     kms        = { create = true }
     standby_of = run.a_reader.for_standby
+
+    data_plane_only       = true
+    break_glass_role_arns = ["arn:aws:iam::222222222222:role/break-glass"]
   }
 
   assert {
@@ -155,7 +158,11 @@ run "the_second_bucket_of_a_pair" {
 run "a_second_bucket_with_groups" {
   command = plan
   variables {
+    kms        = { create = true }
     standby_of = run.a_reader.for_standby
+
+    data_plane_only       = true
+    break_glass_role_arns = ["arn:aws:iam::222222222222:role/break-glass"]
   }
   expect_failures = [aws_iam_role_policy.standby]
 }
@@ -182,14 +189,14 @@ run "a_first_bucket_with_protections" {
   }
 }
 
-run "a_second_bucket_without_them" {
+run "a_second_bucket_without_data_plane_only" {
   command = plan
   variables {
     name       = "acme-standby"
     groups     = {}
     jobs_group = null
     kms        = { create = true }
-    standby_of = merge(run.a_reader.for_standby, { protections = run.a_first_bucket_with_protections.for_standby.protections })
+    standby_of = run.a_reader.for_standby
   }
   expect_failures = [aws_s3_bucket_policy.this]
 }
