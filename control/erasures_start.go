@@ -241,7 +241,7 @@ func (s *State) expireErasure(d base.Timer) (work int) {
 func (eb *erasureBook) setEnd(e *controlpb.Erasure, ended, forget int64) {
 	eb.put(&controlpb.Erasure{
 		Number: e.GetNumber(), Request: e.GetRequest(), Identity: e.GetIdentity(), Created: e.GetCreated(), Records: e.GetRecords(), Ended: ended, Forget: forget,
-		LateRecords: e.GetLateRecords(),
+		LateRecords: e.GetLateRecords(), OffsetsForgotten: e.GetOffsetsForgotten(),
 	})
 }
 

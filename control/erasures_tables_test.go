@@ -262,20 +262,27 @@ func TestOnlyAFilteredTableKeepsDeletesAtSupersededOffsets(t *testing.T) {
 	}
 }
 
-func TestTablesAreSweptAfterASwitch(t *testing.T) {
+func TestAnErasureSweepsItsTableAgainAfterASwitch(t *testing.T) {
 	b := newTableBed(t)
 	for share := range b.EachShare {
 		b.MoveShare(share, "mem://eu")
 	}
-	b.pass(tableSweep)
-	b.report(b.work(), table.Result{Partitions: []table.Partition{{Next: 100}}})
 	b.ok(pairing(bucketAt("mem://us", "")))
-	b.equal(b.TablesHaveLeftovers(), false)
+	b.pass(1000)
+	n := b.eraseRows(7)
+	b.report(b.work(), rowsGone(n, 1))
+	b.report(b.work(), rowsGone(n, 0))
+	b.tableWaits(n, b.id("orders"), "")
+	b.erasures.changeCopy(n, b.topic("orders").ID, func(c *controlpb.ErasedCopy) { c.Due = 0 }) // no worker rewrites segments here
+	b.erasures.setEnd(b.erasures.erasure(n), b.now, b.now+offsetsKept)
+
 	b.SwapBuckets(nil)
-	b.equal(b.TablesHaveLeftovers(), true)
-	b.report(b.work(), table.Result{Partitions: []table.Partition{{Next: 100}}, Garbage: []string{"data/old.parquet"}})
-	b.equal(b.TablesHaveLeftovers(), true)
-	b.pass(tableMaintain + b.delay)
-	b.report(b.work(), table.Result{Partitions: []table.Partition{{Next: 100}}})
-	b.equal(b.TablesHaveLeftovers(), false)
+	b.State = restored(t, snapshotOf(t, b.State), b.Limits())
+	b.equal(b.erasures.erasure(n).GetEnded(), 0)
+	b.tableWaits(n, b.id("orders"), "list its old files")
+	b.report(b.work(), rowsGone(n, 0, "data/left"))
+	b.tableWaits(n, b.id("orders"), "delete")
+	b.pass(b.delay)
+	b.report(b.work(), rowsGone(n, 0))
+	b.equal(b.tableWaits(n, b.id("orders"), "").GetRows(), 1)
 }

@@ -46,19 +46,23 @@ func undoneBy(e *controlpb.AuditEvent) *controlpb.UndoneChange {
 // exactVerbs begin the changes of access whose text says all that they do. Others may have the same text for different changes.
 var exactVerbs = []string{"revoke ", "remove ", "close the role ", "rotate the keys ", "put grant "}
 
-// repeats decides whether today's state has what an old incarnation has changed after a fork. In doubt it hasn't.
+// CanBeRepeated reports whether today's audit would show that a change of access, which may have taken something away, is made again.
+func CanBeRepeated(text string) bool {
+	return slices.ContainsFunc(exactVerbs, func(verb string) bool { return strings.HasPrefix(text, verb) })
+}
+
+// repeats decides whether today's state has what an old incarnation has changed after a fork. In doubt it hasn't. It must get the changes in their order.
 type repeats struct {
 	old, today *State
 	fork       *controlpb.Fork
-	made       map[[2]string]bool // today's changes of access since the fork, by group and text; nil until one is needed
+	made       map[string][]string // by group, today's changes of access after the last one that was a repetition; nil until one is needed
 }
 
 func (r *repeats) has(e *controlpb.AuditEvent) bool {
 	text := e.GetDetail()
 	switch {
 	case isOfAccess(e):
-		exact := slices.ContainsFunc(exactVerbs, func(verb string) bool { return strings.HasPrefix(text, verb) })
-		return (exact || OnlyGives(text)) && r.madeToday(e)
+		return (CanBeRepeated(text) || OnlyGives(text)) && r.madeToday(e)
 	case strings.HasPrefix(text, ErasePrefix):
 		return r.hasErasure(e)
 	}
@@ -82,16 +86,19 @@ func (r *repeats) has(e *controlpb.AuditEvent) bool {
 	return strings.HasPrefix(text, access.TrimPrefix)
 }
 
+// madeToday counts each of today's changes once, and in their order: a grant that is put after its removal is not removed.
 func (r *repeats) madeToday(e *controlpb.AuditEvent) bool {
 	if r.made == nil {
-		r.made = map[[2]string]bool{}
+		r.made = map[string][]string{}
 		for _, x := range r.today.AuditEvents(r.fork.GetLastAudit(), math.MaxUint64, false, math.MaxInt) {
 			if x.GetKind() == access.AuditChange {
-				r.made[[2]string{x.GetGroup(), x.GetDetail()}] = true
+				r.made[x.GetGroup()] = append(r.made[x.GetGroup()], x.GetDetail())
 			}
 		}
 	}
-	return r.made[[2]string{e.GetGroup(), e.GetDetail()}]
+	at := slices.Index(r.made[e.GetGroup()], e.GetDetail())
+	r.made[e.GetGroup()] = r.made[e.GetGroup()][at+1:]
+	return at >= 0
 }
 
 // hasStarts reports whether a topic and its table lack all records from before the fork that the old incarnation has deleted.
@@ -116,7 +123,7 @@ func (r *repeats) hasStarts(there, here *topicEntry) bool {
 }
 
 // hasErasure reports whether today's erasures name all records from before the fork that an old one has named in a topic. Those have the
-// same offsets in both. The later ones are never recovered.
+// same offsets in both. The later ones are never recovered, but a mirror of Kafka copies them again.
 func (r *repeats) hasErasure(e *controlpb.AuditEvent) bool {
 	var number uint64
 	if _, err := fmt.Sscanf(strings.TrimPrefix(e.GetDetail(), ErasePrefix+e.GetTopic()), ": erasure %d,", &number); err != nil {
@@ -129,14 +136,18 @@ func (r *repeats) hasErasure(e *controlpb.AuditEvent) bool {
 		return false
 	}
 	id := topic.ID(topics[at].GetTopicId())
-	if r.today.topicWithID(id[:]) == nil {
+	copiesAgain := fromKafka(r.old.mirrors.of(id)) || fromKafka(r.today.mirrors.of(id))
+	if r.today.topicWithID(id[:]) == nil && !copiesAgain {
 		return true
 	}
 	named := func(p *controlpb.ErasedPartition) offsets.Set {
 		return offsets.Set(p.GetOffsets()).Union(p.GetTombstones())
 	}
 	for i, p := range topics[at].GetPartitions() {
-		left := named(p).Within(0, partitionAt(topicAt(r.fork, id), int32(i)).GetEnd())
+		left := named(p)
+		if !copiesAgain {
+			left = left.Within(0, partitionAt(topicAt(r.fork, id), int32(i)).GetEnd())
+		}
 		for c, again := range r.today.erasuresOf(id) {
 			if all := erasedPartitions(again, c); i < len(all) {
 				left = left.Without(named(all[i]))

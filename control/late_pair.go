@@ -215,7 +215,7 @@ func (s *State) IsLate(f *controlpb.Fork, at topic.Partition) func(offset, produ
 	var erased offsets.Set
 	for c, e := range s.erasuresOf(at.Topic) {
 		if named := erasedPartitions(e, c); int(at.Index) < len(named) {
-			erased = erased.Union(named[at.Index].GetOffsets())
+			erased = erased.Union(named[at.Index].GetOffsets()).Union(named[at.Index].GetTombstones()) // those have the person's key
 		}
 	}
 	return func(offset, producer int64) bool {

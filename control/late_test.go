@@ -389,3 +389,46 @@ func TestI10OnlyTheLastRunsOfARecoveryAreFenced(t *testing.T) {
 	b.equal(b.produce("carts", runs[0], 0, segment.NoTransaction), 0) // like any producer's, so it recovers nothing
 	b.equal(describeLate(b.lateCarts()), "carts/0:10-30")
 }
+
+func TestChangesOfAccessCountAsRepeatedOnlyInTheirOrder(t *testing.T) {
+	old := pairedBed(t)
+	today := old.failOver()
+	put := func(b *mirrorBed) {
+		b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{
+			PutGrant: &controlpb.Grant{Name: "acme-fetch", Group: "acme", Share: "acme", Access: controlpb.RoleFetch, Until: 1 << 50},
+		}}})
+	}
+	remove := func(b *mirrorBed) {
+		b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "acme-fetch"}}})
+	}
+	put(old)
+	remove(old)
+	remove(today)
+	put(today)
+	if late := CompareLate(old.State, today.State); len(late.Changes) != 1 || !strings.HasPrefix(late.Changes[0].GetChange(), "remove grant") {
+		t.Fatalf("the group has its grant, and the undone changes are %v", late.Changes)
+	}
+	remove(today)
+	old.equal(CompareLate(old.State, today.State).Settled(), true)
+}
+
+func TestAnErasuresTombstonesAreNotLate(t *testing.T) {
+	old := pairedBed(t)
+	today := old.failOver()
+	old.write("orders", 3)
+	old.ok((&erasingBed{mirrorBed: old}).erasing("orders", &controlpb.ErasedPartition{End: 13, Offsets: offsets.Of(10), Tombstones: offsets.Of(12)}))
+	isLate := old.IsLate(today.Forks()[0], old.at("orders"))
+	old.equal([]bool{isLate(10, segment.NoProducer), isLate(11, segment.NoProducer), isLate(12, segment.NoProducer)}, "[false true false]")
+}
+
+func TestAnErasureInAMirrorOfKafkaIsUndoneAlsoBeyondTheFork(t *testing.T) {
+	old := newKafkaBed(t, nil)
+	for share := range old.EachShare {
+		old.MoveShare(share, "mem://eu")
+	}
+	old.ok(pairing(bucketAt("mem://us", "")))
+	today := old.failOver()
+	old.copies("carts", 10, 15, 15)
+	old.ok((&erasingBed{mirrorBed: old}).erasing("carts", &controlpb.ErasedPartition{End: 15, Offsets: offsets.Of(12)}))
+	old.equal(len(CompareLate(old.State, today.State).Changes), 1)
+}

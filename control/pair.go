@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // pairLevel is the feature level of agents that follow a share to its second bucket.
@@ -62,19 +63,31 @@ func (s *State) SwapBuckets(failover *controlpb.Failover) {
 		s.access.NoteTask(name, false, 0)
 	}
 	s.moveTables(func(string) bool { return true })
+	s.sweepTablesAgain()
+}
+
+// sweepTablesAgain makes workers find the files of tables that the copy had yet to delete. Only they can tell those from the ones that they
+// are writing. An erasure that has swept only the other bucket goes back to that step.
+func (s *State) sweepTablesAgain() {
 	for _, t := range s.tables.byNumber.Values() {
 		t = proto.CloneOf(t)
 		t.Swept = 0
 		s.tables.put(t)
 	}
-}
-
-// TablesHaveLeftovers reports whether the active bucket may still have files of a table that its copy had yet to delete. Only workers
-// can tell them from those that they are writing.
-func (s *State) TablesHaveLeftovers() bool {
-	return slices.ContainsFunc(s.tables.byNumber.Values(), func(t *controlpb.Table) bool {
-		return t.GetSwept() == 0 || (len(t.GetGarbage()) > 0 && t.GetGarbage()[0].GetSince() <= t.GetSwept())
-	})
+	for _, e := range s.erasures.byNumber.Values() {
+		if e.GetEnded() != 0 && !s.awaitsStandby(e) {
+			continue
+		}
+		for _, c := range slices.Collect(s.erasures.copiesOf(e.GetNumber())) {
+			if c.GetTable() == nil || c.GetAbandoned() {
+				continue
+			}
+			s.erasures.setEnd(e, 0, 0)
+			s.erasures.changeCopy(e.GetNumber(), topic.ID(c.GetTopicId()), func(c *controlpb.ErasedCopy) {
+				c.Table.Swept, c.Table.Deleted, c.Due = 0, 0, s.clock.StateTime+soonestLook
+			})
+		}
+	}
 }
 
 // awaitsStandby reports whether an erasure has ended here, but is not known to have at the standby.

@@ -128,7 +128,8 @@ func (s *service) withUndoneAccess(st *control.State, waits *controlpb.Suspensio
 	return waits
 }
 
-// checkResumes refuses to let a group in while it would get back what a failover has undone.
+// checkResumes refuses to let a group in while it would get back what a failover has undone. It only shows the changes whose
+// repetition nobody would notice, or the group could get in only by giving up all late records.
 func (s *service) checkResumes(ctx context.Context, changes []*controlpb.WallChange) (refusal error) {
 	if !slices.ContainsFunc(changes, func(c *controlpb.WallChange) bool { return c.GetResumeGroup() != "" }) {
 		return nil
@@ -137,7 +138,7 @@ func (s *service) checkResumes(ctx context.Context, changes []*controlpb.WallCha
 	s.node.Peek(func(st *control.State) {
 		for _, u := range s.undoneAccess(st) {
 			resumes := func(c *controlpb.WallChange) bool { return c.GetResumeGroup() == u.GetGroup() }
-			if !control.OnlyGives(u.GetChange()) && slices.Contains(st.Suspension().GetGroups(), u.GetGroup()) && slices.ContainsFunc(changes, resumes) {
+			if control.CanBeRepeated(u.GetChange()) && slices.Contains(st.Suspension().GetGroups(), u.GetGroup()) && slices.ContainsFunc(changes, resumes) {
 				refusal = fmt.Errorf("%w: group %s stays suspended, because the failover has undone %q. "+
 					"Repeat that change, or see isthmus recover for how to do without it", errInvalid, u.GetGroup(), u.GetChange())
 				return

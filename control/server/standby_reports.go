@@ -144,8 +144,7 @@ func standbyCommands(st *control.State, x standbyReading, now time.Duration) (al
 		return all
 	}
 	progress := &controlpb.CopyProgress{Since: p.GetSince()}
-	// An erasure that had ended in the other bucket has never swept the tables of this one.
-	if !x.report.LateKept && (!st.EndsErasures(p.GetSince()) || !st.TablesHaveLeftovers()) {
+	if !x.report.LateKept {
 		progress.DeletedUntil = x.report.DeletedUntil
 	}
 	if !p.GetCopied() || st.EndsErasures(progress.GetDeletedUntil()) {

@@ -73,12 +73,12 @@ func TestAGroupWithAnUndoneRevocationIsNotResumed(t *testing.T) {
 	})
 	c, id := b.dial(), b.node.Identity()
 	r := &report.Report{ClusterID: id.ClusterID, Incarnation: id.Incarnation, Rules: control.Rules, LateKept: true}
-	r.LateChanges = []report.LateChange{{Change: "revoke group g-a", Group: "g-a"}}
+	r.LateChanges = []report.LateChange{{Change: "put binding x", Group: "g-a"}, {Change: "revoke group g-a", Group: "g-a"}}
 	must(t, report.Write(t.Context(), b.deps.Store.(*memstore.Store), id.Cluster, r))
 	eventually.True(t, "the suspension shows the change", func() bool {
 		b.node.service.refreshStandby(t.Context())
 		config, err := c.AccessConfig(t.Context())
-		return err == nil && len(config.Suspension.GetUndone()) == 1
+		return err == nil && len(config.Suspension.GetUndone()) == 2
 	})
 	if err := c.ResumeGroup(t.Context(), "g-a"); err == nil || !strings.Contains(err.Error(), "revoke group g-a") {
 		t.Fatalf("resume ends with %v", err)

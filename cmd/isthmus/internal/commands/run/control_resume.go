@@ -37,7 +37,7 @@ group would get, and the later changes that the restore is known to have undone.
 Repeat each lost revocation first: other commands work meanwhile, and isthmus revoke ends a group's wait. While people are suspended, log in
 with a certificate of isthmus control admin-cert. Without arguments, resume lists who waits.
 
-After a failover it refuses a group for which isthmus recover lists an undone change, until that is repeated or settled.`,
+After a failover it refuses a group for which isthmus recover lists an undone revocation or grant, until that is repeated or settled.`,
 		Example: "  isthmus control resume\n  isthmus control resume prod analytics\n  isthmus control resume --people",
 	}
 	f := cmd.Flags()
