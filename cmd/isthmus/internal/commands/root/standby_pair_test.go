@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -41,6 +42,7 @@ func (r region) reportCopy(index uint64) {
 	r.decode("status", &id)
 	x := &report.Report{
 		ClusterID: id.ClusterID, Incarnation: id.Incarnation, Standby: r.home().Standby.Bucket, Index: index, Time: 1 << 50, Rules: control.Rules,
+		NodeWaited: time.Now(),
 	}
 	store, err := open.Open(r.Context(), r.home().Bucket)
 	if err != nil {
