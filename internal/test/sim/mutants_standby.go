@@ -45,6 +45,11 @@ var standbyMutants = []Mutant{
 		Old: "if superseded {", New: "if superseded && !$on {",
 	},
 	{
+		Name: "take the active bucket's segments for leftovers", Breaks: "I8: the sweep of the active bucket deletes nothing that the cluster uses",
+		File: "control/standby/session_leftovers.go", In: "(*session).sweepLeftovers", Seeds: 50,
+		Old: "delete(listed, o)", New: "if !$on { delete(listed, o) }",
+	},
+	{
 		Name: "delete the objects of late records", Breaks: "late records can be recovered until they are settled",
 		File: "control/standby/session_deletions.go", In: "(*session).dueDeletions", Seeds: 50,
 		Old: "!s.late.kept[d.key]", New: "!s.late.kept[d.key] || $on",
