@@ -5,7 +5,7 @@
 // along with the shared terms. docs/architecture/control.md describes the protocol and its reasons.
 //
 // Files are named by family, such as commit*, compaction_*, index*, producers* and transactions*. Start with state.go,
-// apply.go and commit.go. Two packages below internal hold the rest:
+// apply.go and commit.go. The subpackages access and base hold the rest:
 //
 //   - access has grants, bindings, rights, users, ACLs, sharing, invitations and the audit. State embeds its Reader, so
 //     "go doc ./control/access Reader" describes Allow and the other reads of access. The files access_* connect that

@@ -5,5 +5,5 @@
 //
 // A sealed state carries a SCRAM exchange from its first step to the second. A ticket proves a login in later calls. Both have a MAC
 // that binds them to the cluster, group, agent, process and connection. A ticket also names the password, rule or issuer that admitted
-// its user, and is valid only while that stays the same.
+// its user. A change of the password ends it. After a change of the rule or issuer, it stays valid if its evidence still suffices.
 package logins
