@@ -67,12 +67,12 @@ func (w *twoAccounts) stsAway(f *flow) {
 	reader.terminate()
 }
 
-// wrongEndpoints starts agents with an STS of the wrong region, and with none. They must report it and not disturb
-// others.
+// wrongEndpoints starts agents with an STS of another partition, and with none. They must report it and not disturb others. Within a
+// partition, an agent signs for the control plane's region by itself.
 func (w *twoAccounts) wrongEndpoints(f *flow) {
 	w.t.Helper()
-	elsewhere := w.startAgent(w.net.A, "prod", "produce", 2, "AWS_REGION=eu-central-1")
-	elsewhere.logs("eu-central-1", 1)
+	elsewhere := w.startAgent(w.net.A, "prod", "produce", 2, "AWS_REGION=cn-north-1")
+	elsewhere.logs("cn-north-1", 1)
 	f.advances("while an agent proves itself in a wrong region", 100)
 	elsewhere.Kill()
 	nowhere := w.startAgent(w.net.B, "analytics", "fetch", 2, "--sts-endpoint", "http://"+w.net.Services.At(9))
