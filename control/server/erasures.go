@@ -64,8 +64,7 @@ func (s *erasuresService) ListErasures(ctx context.Context, r *controlpb.ListEra
 	err = s.turn(ctx, true, func(st *control.State) {
 		receipts := st.Receipts(rights, s.node.Now())
 		if t := s.term.Load(); t != nil {
-			seen := t.standby.of(st.Pair())
-			receipts.LateKept = seen.done && (seen.report == nil || seen.report.LateKept)
+			receipts.LateKept = t.standby.of(st.Pair()).mayKeepLate()
 		}
 		if r.GetNumber() == 0 {
 			answer.Receipts, answer.More = receipts.List(r.GetBefore(), receiptsPage)

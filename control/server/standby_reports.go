@@ -58,6 +58,9 @@ func (x standbyReading) copied(p *controlpb.Pair) uint64 {
 	return 0
 }
 
+// mayKeepLate reports whether the leader has looked, and no process has said that the old bucket is rid of a failover's late records.
+func (x standbyReading) mayKeepLate() bool { return x.done && (x.report == nil || x.report.LateKept) }
+
 // watchStandby reads the standby's report during a term, and logs what the state must know of it.
 func (s *service) watchStandby(t *term) {
 	for ok := true; ok; ok = sched.Pause(t.ctx, time.Second) {

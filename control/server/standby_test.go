@@ -27,11 +27,14 @@ func pairRequest() *controlpb.ChangePairRequest {
 }
 
 // reportCopy stores the report of a process that has copied everything so far.
-func (b *testbed) reportCopy() {
+func (b *testbed) reportCopy(changes ...func(*report.Report)) {
 	b.t.Helper()
 	id := b.node.Identity()
 	r := &report.Report{ClusterID: id.ClusterID, Incarnation: id.Incarnation, Standby: standbyURL, Index: b.node.service.node.Applied(), Rules: control.Rules}
 	b.node.Peek(func(st *control.State) { r.Time, r.Audit, r.NodeWaited = st.Time(), st.LastAuditEvent(), time.Now() })
+	for _, change := range changes {
+		change(r)
+	}
 	must(b.t, report.Write(b.t.Context(), b.deps.Store.(*memstore.Store), id.Cluster, r))
 }
 
@@ -228,5 +231,31 @@ func TestTheCopyingProcessHoldsTheRulesUntilItIsSilent(t *testing.T) {
 		if got := fmt.Sprint(st.NodesBelow(control.Rules)); got != want || len(standbyCommands(st, x, at)) > 0 {
 			t.Errorf("after %v, %s hold the rules, and the leader still logs %v", at, got, standbyCommands(st, x, at))
 		}
+	}
+}
+
+func TestStatusNamesNoLagOfACopyThatWouldNotDo(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	c := b.dial()
+	must(t, c.ChangePair(t.Context(), pairRequest()))
+	for _, x := range []struct{ keyFails, refused bool }{{false, false}, {true, false}, {false, false}, {false, true}} {
+		eventually.True(t, fmt.Sprintf("status follows the report %+v", x), func() bool {
+			b.reportCopy(func(r *report.Report) { r.KeyFails, r.Refused = x.keyFails, x.refused })
+			s, err := c.Status(t.Context())
+			must(t, err)
+			return (s.Standby.LagMs == nil) == (x.keyFails || x.refused)
+		})
+	}
+}
+
+func TestReceiptsCountOnLateRecordsUntilAProcessSaysOtherwise(t *testing.T) {
+	var got []bool
+	for _, x := range []standbyReading{{}, {done: true}, {done: true, report: &report.Report{LateKept: true}}, {done: true, report: &report.Report{}}} {
+		got = append(got, x.mayKeepLate())
+	}
+	if !slices.Equal(got, []bool{false, true, true, false}) {
+		t.Error(got)
 	}
 }

@@ -1,7 +1,9 @@
 package root
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -88,12 +90,28 @@ func TestAStandbyIsCreatedAndDeleted(t *testing.T) {
 	r.reportCopy(1)
 	eventually.True(t, "status knows of the copy", func() bool { return strings.Contains(status(), "would lose the last") })
 	r.exits(0, "topic create orders", "!waiting")
-	deletion, notes := New(), &onWaiting{do: func() { r.reportCopy(everything) }}
-	deletion.SetArgs([]string{"topic", "delete", "orders", "--yes", "--control", r.ControlAddress()})
-	deletion.SetOut(io.Discard)
-	deletion.SetErr(notes)
-	if err := deletion.ExecuteContext(t.Context()); err != nil || !notes.done.Load() {
-		t.Errorf("the deletion has waited: %v, and ends with %v", notes.done.Load(), err)
+	waits := func(meanwhile func(interrupt func()), args ...string) error {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		cmd, notes := New(), &onWaiting{do: func() { meanwhile(interrupt) }}
+		cmd.SetArgs(append(args, "--yes", "--control", r.ControlAddress()))
+		cmd.SetOut(io.Discard)
+		cmd.SetErr(notes)
+		err := cmd.ExecuteContext(ctx)
+		if !notes.done.Load() {
+			t.Errorf("%v has not waited, and ends with %v", args, err)
+		}
+		return err
+	}
+	r.exits(0, "topic create other", "!waiting")
+	if err := waits(func(interrupt func()) { interrupt() }, "topic", "delete", "other"); !errors.Is(err, client.ErrNotCopied) {
+		t.Errorf("an interrupted deletion ends with %v", err)
+	}
+	if err := waits(func(interrupt func()) { interrupt() }, "apply", "-f", file); !errors.Is(err, client.ErrNotCopied) { // it sends no change
+		t.Errorf("a command that may be a repetition ends with %v", err)
+	}
+	if err := waits(func(func()) { r.reportCopy(everything) }, "topic", "delete", "orders"); err != nil {
+		t.Errorf("the deletion ends with %v", err)
 	}
 	eventually.True(t, "status has a tick", func() bool { r.reportCopy(everything); return strings.Contains(status(), "✓ A failover to") })
 

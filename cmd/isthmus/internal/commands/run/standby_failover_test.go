@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/journal"
@@ -122,5 +123,18 @@ func TestWhatIsLeftBehindIsNotDropped(t *testing.T) {
 	m.drop, m.rest.LeaveBehind = true, []string{"acme"}
 	if err := m.settle(); err == nil || !strings.Contains(err.Error(), "would destroy records") {
 		t.Errorf("it ends with %v", err)
+	}
+}
+
+func TestNoVariableGivesUpLateRecords(t *testing.T) {
+	if cli.IsOption(newStandbyDelete().Flags().Lookup("force")) {
+		t.Error("ISTHMUS_FORCE reaches standby delete")
+	}
+}
+
+func TestTheCopyingProcessNeedsTheKey(t *testing.T) {
+	c := &copying{buckets: []string{"s3://acme-eu", "s3://acme-us"}, cluster: "isthmus"}
+	if err := c.validate(); err == nil || !strings.Contains(err.Error(), "--secrets-key") {
+		t.Errorf("without a key: %v", err)
 	}
 }
