@@ -213,7 +213,7 @@ func (s *State) bringsErasedBack(t *topicEntry) bool {
 }
 
 func (eb *erasureBook) forgetOffsets(e *controlpb.Erasure) {
-	if e.GetOffsetsForgotten() {
+	if e.GetOffsetsForgotten() && e.GetForget() == 0 { // one that has ended a second time has a timer again
 		return
 	}
 	e = proto.CloneOf(e)

@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -262,19 +263,69 @@ func TestOnlyAFilteredTableKeepsDeletesAtSupersededOffsets(t *testing.T) {
 	}
 }
 
-func TestAnErasureSweepsItsTableAgainAfterASwitch(t *testing.T) {
+func newPairedTableBed(t *testing.T) *tableBed {
 	b := newTableBed(t)
 	for share := range b.EachShare {
 		b.MoveShare(share, "mem://eu")
 	}
 	b.ok(pairing(bucketAt("mem://us", "")))
 	b.pass(1000)
+	return b
+}
+
+// end ends an erasure, for which no worker rewrites segments here.
+func (b *tableBed) end(n uint64) {
+	for _, c := range slices.Collect(b.erasures.copiesOf(n)) {
+		b.erasures.changeCopy(n, topic.ID(c.GetTopicId()), func(c *controlpb.ErasedCopy) { c.Due = 0 })
+	}
+	b.erasures.setEnd(b.erasures.erasure(n), b.now, b.now+offsetsKept)
+}
+
+func TestAnErasureThatEndsTwiceLeavesNoTimer(t *testing.T) {
+	b := newPairedTableBed(t)
+	n := b.eraseRows(7)
+	b.end(n)
+	b.erasures.forgetOffsets(b.erasures.erasure(n))
+	b.end(n)
+	b.erasures.forgetOffsets(b.erasures.erasure(n))
+	b.equal([]any{b.erasures.erasure(n).GetOffsetsForgotten(), b.erasures.erasure(n).GetForget()}, "[true 0]")
+}
+
+func TestAfterASwitchAnErasureWaitsForATableThatWasPurgedBeforeIt(t *testing.T) {
+	b := newPairedTableBed(t)
+	b.changeTableOf("orders", false)
+	b.pass(b.delay)
+	b.report(b.work(), table.Result{})
+	n := b.eraseRows(7)
+	b.pass(soonestLook)
+	b.equal(b.erasures.copy(n, b.id("orders")).GetTable() == nil, true)
+	b.end(n)
+	b.SwapBuckets(nil)
+	b.tableWaits(n, b.id("orders"), "files of a deleted table")
+}
+
+func TestASwitchPurgesNoDeletedMirror(t *testing.T) {
+	b := newPairedTableBed(t)
+	b.ok(b.creation("copy", "orders", "acme"))
+	b.changeTableOf("copy", true)
+	n, id := b.eraseRows(7), b.topic("copy").ID
+	b.erasures.changeCopy(n, id, func(c *controlpb.ErasedCopy) { c.Rewritten, c.Table = b.now, &controlpb.ErasedTable{Deleted: b.now} })
+	b.end(n)
+	b.ok(&controlpb.DeleteTopicCommand{Id: id[:]})
+	_, restorable := b.deleted.byID.Get(deletedKey(id))
+	b.SwapBuckets(nil)
+	b.pass(soonestLook)
+	_, still := b.deleted.byID.Get(deletedKey(id))
+	b.equal([]bool{restorable, still}, "[true true]")
+}
+
+func TestAnErasureSweepsItsTableAgainAfterASwitch(t *testing.T) {
+	b := newPairedTableBed(t)
 	n := b.eraseRows(7)
 	b.report(b.work(), rowsGone(n, 1))
 	b.report(b.work(), rowsGone(n, 0))
 	b.tableWaits(n, b.id("orders"), "")
-	b.erasures.changeCopy(n, b.topic("orders").ID, func(c *controlpb.ErasedCopy) { c.Due = 0 }) // no worker rewrites segments here
-	b.erasures.setEnd(b.erasures.erasure(n), b.now, b.now+offsetsKept)
+	b.end(n)
 
 	b.SwapBuckets(nil)
 	b.State = restored(t, snapshotOf(t, b.State), b.Limits())

@@ -55,14 +55,15 @@ func CanBeRepeated(text string) bool {
 type repeats struct {
 	old, today *State
 	fork       *controlpb.Fork
-	made       map[string][]string // by group, today's changes of access after the last one that was a repetition; nil until one is needed
+	made       map[string][]string      // by group, today's changes of access after the last one that was a repetition; nil until one is needed
+	config     *controlpb.WallsResponse // today's; nil until it is needed
 }
 
 func (r *repeats) has(e *controlpb.AuditEvent) bool {
 	text := e.GetDetail()
 	switch {
 	case isOfAccess(e):
-		return (CanBeRepeated(text) || OnlyGives(text)) && r.madeToday(e)
+		return (CanBeRepeated(text) || OnlyGives(text)) && (r.madeToday(e) || r.isRemoved(text))
 	case strings.HasPrefix(text, ErasePrefix):
 		return r.hasErasure(e)
 	}
@@ -101,6 +102,24 @@ func (r *repeats) madeToday(e *controlpb.AuditEvent) bool {
 	return at >= 0
 }
 
+// isRemoved reports whether a change has removed a grant or a binding that today's state lacks. Nobody could remove it again in order.
+func (r *repeats) isRemoved(text string) bool {
+	words := strings.Fields(text)
+	if len(words) != 3 || words[0] != "remove" {
+		return false
+	}
+	if r.config == nil {
+		r.config = r.today.DescribeAccessConfig()
+	}
+	switch name := words[2]; words[1] {
+	case "grant":
+		return !slices.ContainsFunc(r.config.GetGrants(), func(g *controlpb.Grant) bool { return g.GetName() == name })
+	case "binding":
+		return !slices.ContainsFunc(r.config.GetBindings(), func(b *controlpb.Binding) bool { return b.GetName() == name })
+	}
+	return false
+}
+
 // hasStarts reports whether a topic and its table lack all records from before the fork that the old incarnation has deleted.
 func (r *repeats) hasStarts(there, here *topicEntry) bool {
 	id := here.topic.ID
@@ -136,8 +155,8 @@ func (r *repeats) hasErasure(e *controlpb.AuditEvent) bool {
 		return false
 	}
 	id := topic.ID(topics[at].GetTopicId())
-	copiesAgain := fromKafka(r.old.mirrors.of(id)) || fromKafka(r.today.mirrors.of(id))
-	if r.today.topicWithID(id[:]) == nil && !copiesAgain {
+	copiesAgain := fromKafka(r.old.mirrors.readOnly(id)) || fromKafka(r.today.mirrors.readOnly(id))
+	if r.today.topicWithID(id[:]) == nil && (!copiesAgain || topicAt(r.fork, id) != nil) { // a mirror that the fork lacks may be created again
 		return true
 	}
 	named := func(p *controlpb.ErasedPartition) offsets.Set {

@@ -432,3 +432,33 @@ func TestAnErasureInAMirrorOfKafkaIsUndoneAlsoBeyondTheFork(t *testing.T) {
 	old.ok((&erasingBed{mirrorBed: old}).erasing("carts", &controlpb.ErasedPartition{End: 15, Offsets: offsets.Of(12)}))
 	old.equal(len(CompareLate(old.State, today.State).Changes), 1)
 }
+
+func TestRemovalsCanBeRepeatedInAnyOrder(t *testing.T) {
+	old := pairedBed(t)
+	old.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{
+		PutGrant: &controlpb.Grant{Name: "more", Group: "acme", Share: "more", Access: controlpb.RoleFetch},
+	}}})
+	today := old.failOver()
+	remove := func(b *mirrorBed, name string) {
+		b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: name}}})
+	}
+	remove(old, "acme-fetch")
+	remove(old, "more")
+	remove(today, "more")
+	old.equal(len(CompareLate(old.State, today.State).Changes), 1)
+	remove(today, "acme-fetch")
+	old.equal(CompareLate(old.State, today.State).Settled(), true)
+}
+
+func TestAnErasureInAPromotedMirrorEndsAtTheFork(t *testing.T) {
+	old := newLateBed(t, nil)
+	for share := range old.EachShare {
+		old.MoveShare(share, "mem://eu")
+	}
+	old.ok(pairing(bucketAt("mem://us", "")))
+	today := old.failOver()
+	old.equal(old.write("carts", 1), 0)
+	last := old.index.partitions.At(old.topics.byID[old.topic("carts").ID].slots[0]).end - 1
+	old.ok((&erasingBed{mirrorBed: old}).erasing("carts", &controlpb.ErasedPartition{End: last + 1, Offsets: offsets.Of(last)}))
+	old.equal(len(CompareLate(old.State, today.State).Changes), 0)
+}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -79,11 +80,14 @@ func (s *State) sweepTablesAgain() {
 			continue
 		}
 		for _, c := range slices.Collect(s.erasures.copiesOf(e.GetNumber())) {
-			if c.GetTable() == nil || c.GetAbandoned() {
+			// An erasure that runs again would purge a deleted mirror, which may have records of its own. Its table is swept when it is restored.
+			_, deleted := s.deleted.byID.Get(deletedKey(topic.ID(c.GetTopicId())))
+			if c.GetAbandoned() || (deleted && c.GetSourceId() != nil) || (c.GetTable() == nil && len(s.droppedTables(c)) == 0) {
 				continue
 			}
 			s.erasures.setEnd(e, 0, 0)
 			s.erasures.changeCopy(e.GetNumber(), topic.ID(c.GetTopicId()), func(c *controlpb.ErasedCopy) {
+				c.Table = cmp.Or(c.GetTable(), &controlpb.ErasedTable{})
 				c.Table.Swept, c.Table.Deleted, c.Due = 0, 0, s.clock.StateTime+soonestLook
 			})
 		}
