@@ -337,3 +337,18 @@ func TestAnErasureSweepsItsTableAgainAfterASwitch(t *testing.T) {
 	b.report(b.work(), rowsGone(n, 0))
 	b.equal(b.tableWaits(n, b.id("orders"), "").GetRows(), 1)
 }
+
+func TestAfterASwitchAnErasureWaitsForTheDroppedTableOfADeletedMirror(t *testing.T) {
+	b := newPairedTableBed(t)
+	b.ok(b.creation("copy", "orders", "acme"))
+	b.changeTableOf("copy", true)
+	n, id := b.eraseRows(7), b.topic("copy").ID
+	b.changeTableOf("copy", false)
+	b.erasures.changeCopy(n, id, func(c *controlpb.ErasedCopy) { c.Rewritten, c.Table = b.now, &controlpb.ErasedTable{Deleted: b.now} })
+	b.end(n)
+	b.ok(&controlpb.DeleteTopicCommand{Id: id[:]})
+	b.SwapBuckets(nil)
+	b.tableWaits(n, id[:], "files of a deleted table")
+	_, restorable := b.deleted.byID.Get(deletedKey(id))
+	b.equal(restorable, true)
+}

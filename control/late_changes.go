@@ -113,7 +113,7 @@ func (r *repeats) isRemoved(text string) bool {
 	}
 	switch name := words[2]; words[1] {
 	case "grant":
-		return !slices.ContainsFunc(r.config.GetGrants(), func(g *controlpb.Grant) bool { return g.GetName() == name })
+		return !slices.ContainsFunc(slices.Concat(r.config.GetGrants(), r.config.GetOffers()), func(g *controlpb.Grant) bool { return g.GetName() == name })
 	case "binding":
 		return !slices.ContainsFunc(r.config.GetBindings(), func(b *controlpb.Binding) bool { return b.GetName() == name })
 	}
@@ -165,7 +165,11 @@ func (r *repeats) hasErasure(e *controlpb.AuditEvent) bool {
 	for i, p := range topics[at].GetPartitions() {
 		left := named(p)
 		if !copiesAgain {
-			left = left.Within(0, partitionAt(topicAt(r.fork, id), int32(i)).GetEnd())
+			end := partitionAt(topicAt(r.fork, id), int32(i)).GetEnd()
+			if fromKafka(r.today.mirrors.of(id)) { // it may have copied more before its promotion
+				end = max(end, r.today.mirrors.position(id, int32(i)).GetNext())
+			}
+			left = left.Within(0, end)
 		}
 		for c, again := range r.today.erasuresOf(id) {
 			if all := erasedPartitions(again, c); i < len(all) {

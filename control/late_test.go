@@ -436,7 +436,7 @@ func TestAnErasureInAMirrorOfKafkaIsUndoneAlsoBeyondTheFork(t *testing.T) {
 func TestRemovalsCanBeRepeatedInAnyOrder(t *testing.T) {
 	old := pairedBed(t)
 	old.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{
-		PutGrant: &controlpb.Grant{Name: "more", Group: "acme", Share: "more", Access: controlpb.RoleFetch},
+		PutGrant: &controlpb.Grant{Name: "more", Group: "export", Share: "more", Access: controlpb.RoleFetch},
 	}}})
 	today := old.failOver()
 	remove := func(b *mirrorBed, name string) {
@@ -461,4 +461,29 @@ func TestAnErasureInAPromotedMirrorEndsAtTheFork(t *testing.T) {
 	last := old.index.partitions.At(old.topics.byID[old.topic("carts").ID].slots[0]).end - 1
 	old.ok((&erasingBed{mirrorBed: old}).erasing("carts", &controlpb.ErasedPartition{End: last + 1, Offsets: offsets.Of(last)}))
 	old.equal(len(CompareLate(old.State, today.State).Changes), 0)
+}
+
+func TestAPromotionAfterTheForkHidesNoErasure(t *testing.T) {
+	old := newKafkaBed(t, nil)
+	for share := range old.EachShare {
+		old.MoveShare(share, "mem://eu")
+	}
+	old.ok(pairing(bucketAt("mem://us", "")))
+	today := old.failOver()
+	today.logIn("export", controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleMirror)
+	old.copies("carts", 10, 15, 15)
+	today.copies("carts", 10, 15, 15)
+	old.ok((&erasingBed{mirrorBed: old}).erasing("carts", &controlpb.ErasedPartition{End: 15, Offsets: offsets.Of(12)}))
+	old.ok(old.failover("carts"))
+	today.ok(today.failover("carts"))
+	old.equal(slices.ContainsFunc(CompareLate(old.State, today.State).Changes, func(c *controlpb.UndoneChange) bool {
+		return strings.HasPrefix(c.GetChange(), ErasePrefix)
+	}), true)
+}
+
+func TestAnOpenOfferIsNotRemoved(t *testing.T) {
+	r := &repeats{config: &controlpb.WallsResponse{Offers: []*controlpb.Grant{{Name: "open"}}}}
+	if r.isRemoved("remove grant open") || !r.isRemoved("remove grant gone") {
+		t.Error("an offer that today's state has counts as withdrawn, or one that it lacks doesn't")
+	}
 }

@@ -81,12 +81,13 @@ func (s *State) sweepTablesAgain() {
 		}
 		for _, c := range slices.Collect(s.erasures.copiesOf(e.GetNumber())) {
 			// An erasure that runs again would purge a deleted mirror, which may have records of its own. Its table is swept when it is restored.
-			_, deleted := s.deleted.byID.Get(deletedKey(topic.ID(c.GetTopicId())))
-			if c.GetAbandoned() || (deleted && c.GetSourceId() != nil) || (c.GetTable() == nil && len(s.droppedTables(c)) == 0) {
+			id := topic.ID(c.GetTopicId())
+			_, deleted := s.deleted.byID.Get(deletedKey(id))
+			if c.GetAbandoned() || (deleted && c.GetSourceId() != nil && s.tables.of(id) != nil) || (c.GetTable() == nil && len(s.droppedTables(c)) == 0) {
 				continue
 			}
 			s.erasures.setEnd(e, 0, 0)
-			s.erasures.changeCopy(e.GetNumber(), topic.ID(c.GetTopicId()), func(c *controlpb.ErasedCopy) {
+			s.erasures.changeCopy(e.GetNumber(), id, func(c *controlpb.ErasedCopy) {
 				c.Table = cmp.Or(c.GetTable(), &controlpb.ErasedTable{})
 				c.Table.Swept, c.Table.Deleted, c.Due = 0, 0, s.clock.StateTime+soonestLook
 			})
